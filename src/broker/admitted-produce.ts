@@ -1,4 +1,4 @@
-// Decides to which topics a Produce request may write (api/00-produce.ts).
+// Resolves and authorizes the topics of a Produce request (api/00-produce.ts).
 import { isInternalTopic } from '../coordinators/internal-topics.ts'
 import type { TopicImage } from '../metadata/image/image.ts'
 import type { Produce } from '../protocol/api/00-produce.ts'
@@ -43,12 +43,12 @@ export function admitProduce(
   return { transactionalId, acks, timeoutMs, targets }
 }
 
-/** Undefined if the topic was refused, or was deleted while the request waited. */
+/** Looks up the target's topic. Returns undefined if the topic was refused, or was deleted while the request waited. */
 export function topicOf({ image }: Broker, { allowed }: Target): TopicImage | undefined {
   return typeof allowed === 'number' ? undefined : image.topicsById.get(allowed)
 }
 
-/** The error for every well-formed batch of the request in this topic, or NONE. */
+/** Checks `acks`, and that only admin tools write to internal topics. Returns the error for all batches of the topic, or NONE. */
 export function errorOfTopic({ name }: TopicImage, acks: number, { clientId }: RequestContext): number {
   if (acks !== -1 && acks !== 0 && acks !== 1) return INVALID_REQUIRED_ACKS
   return isInternalTopic(name) && clientId !== '__admin_client' ? INVALID_TOPIC_EXCEPTION : NONE

@@ -1,6 +1,6 @@
-// The APIs and versions in the response to ApiVersions. Advertise only finished APIs, because clients enable features by this list.
-// Facts: KIP-896, and the lowest versions that clients depend on. librdkafka compresses only if Produce begins at version 0 (KAFKA-18659),
-// which no broker serves any more: as in Kafka, a request of Produce v0 to v2 gets its connection closed.
+// The APIs and versions in the ApiVersions response (KIP-896). Advertise only finished APIs: clients enable features by this list.
+// Produce is advertised from v0, because librdkafka turns off compression otherwise (KAFKA-18659). As in Kafka, v0 to v2 are not actually
+// served: such a request closes the connection.
 
 export interface AdvertisedApi {
   readonly apiKey: number
@@ -85,14 +85,14 @@ export const ADVERTISED: readonly AdvertisedApi[] = [
 
 const INIT_PRODUCER_ID = 22
 
-/** The list under unstable.api.versions.enable. */
+/** The APIs that are advertised when unstable.api.versions.enable is true. */
 export const WITH_UNSTABLE = ADVERTISED.map(api => (api.apiKey === INIT_PRODUCER_ID ? { ...api, maxVersion: 6 } : api))
 
 const CONSUMER_GROUP_APIS: readonly number[] = [68, 69]
 const SHARE_GROUP_APIS: readonly number[] = [76, 77, 78, 79, 83, 84, 85, 86, 87, 90, 91, 92]
 const STREAMS_GROUP_APIS: readonly number[] = [88, 89, 93]
 
-/** The APIs that the cluster allows. During an upgrade, some nodes do not know all of them. */
+/** Returns the APIs to advertise. Newer group APIs stay hidden until the cluster enables them, since older nodes may not know them. */
 export function advertisedApis(o: {
   readonly allowsConsumerProtocol: boolean
   readonly allowsShareGroups: boolean

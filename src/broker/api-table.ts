@@ -1,5 +1,5 @@
-// The handlers, one for each advertised API. To add one: its schema in src/protocol/api, its handler in src/broker/api, a line here and a
-// line in advertised.ts.
+// The request handlers, one for each advertised API. To add an API, put its schema in src/protocol/api and its handler in src/broker/api,
+// and add a line here and in advertised.ts.
 import { produce } from './api/00-produce.ts'
 import { fetch } from './api/01-fetch.ts'
 import { listOffsets } from './api/02-list-offsets.ts'

@@ -1,4 +1,4 @@
-// Rules on ACLs that several handlers share. Facts: kafka.server.AuthHelper, kafka.server.ControllerApis.
+// Rules on ACLs that several handlers share. Sources: kafka.server.AuthHelper, kafka.server.ControllerApis.
 import { BROKER_LOGGER_RESOURCE, BROKER_RESOURCE, GROUP_RESOURCE, TOPIC_RESOURCE } from '../metadata/decide/configs.ts'
 import { errorMessage, KafkaError, NONE, SECURITY_DISABLED, TOPIC_AUTHORIZATION_FAILED } from '../protocol/errors.ts'
 import { type AclOperation, OPERATION_CODES, RESOURCE_TYPES, type ResourceType } from '../security/authorizer.ts'
@@ -7,7 +7,7 @@ import type { RequestContext } from './handler.ts'
 
 type Permissions = Pick<RequestContext, 'may' | 'maySilently'>
 
-/** `authorizedOperations` of a response to a client that did not ask for them. */
+/** The value of `authorizedOperations` when the client did not request that field. */
 export const NOT_ASKED = -2147483648
 
 /** The bit field `authorizedOperations`: 1 << code for every operation that the client may carry out on the resource. */
@@ -18,14 +18,14 @@ export function authorizedOperations(context: Permissions, type: ResourceType, n
   return bits
 }
 
-/** The same for the cluster. A client that may not describe it gets 0. */
+/** The bit field `authorizedOperations` for the cluster resource. It is 0 if the client lacks DESCRIBE on the cluster. */
 export function authorizedClusterOperations(context: Permissions, isAsked: boolean): number {
   if (!isAsked) return NOT_ASKED
   return context.maySilently('DESCRIBE', 'CLUSTER') ? authorizedOperations(context, 'CLUSTER') : 0
 }
 
 /**
- * For a request that concerns the cluster as a whole. Its handler shapes the answer in `failed`.
+ * Throws unless the client has this permission on the cluster. The handler's `failed` turns the error into a response.
  * @throws KafkaError CLUSTER_AUTHORIZATION_FAILED
  */
 export function requireOnCluster(context: Permissions, operation: AclOperation): void {
@@ -33,7 +33,7 @@ export function requireOnCluster(context: Permissions, operation: AclOperation):
   throw new KafkaError(RESOURCE_TYPES.CLUSTER.errorCode, `This client needs the permission ${operation} on the cluster.`)
 }
 
-/** @throws KafkaError SECURITY_DISABLED */
+/** @throws KafkaError SECURITY_DISABLED if no authorizer is configured */
 export function requireAuthorizer({ startConfig }: Pick<Broker, 'startConfig'>): void {
   if (startConfig['authorizer.class.name'] === '') throw new KafkaError(SECURITY_DISABLED, 'No Authorizer is configured on the broker')
 }
@@ -55,7 +55,7 @@ interface ConfigResource {
 
 const CLIENT_METRICS_RESOURCE = 16
 
-/** Configs of brokers, their loggers and client metrics belong to the cluster; those of topics and groups have permissions of their own. */
+/** For each type of config resource, the ACL resource type that controls access to it. */
 const OWNER_OF_CONFIGS: ReadonlyMap<number, ResourceType> = new Map([
   [TOPIC_RESOURCE, 'TOPIC'],
   [BROKER_RESOURCE, 'CLUSTER'],
@@ -64,7 +64,10 @@ const OWNER_OF_CONFIGS: ReadonlyMap<number, ResourceType> = new Map([
   [GROUP_RESOURCE, 'GROUP'],
 ])
 
-/** @returns undefined when the client may do it, and for types of resources that do not exist: those have an error of their own */
+/**
+ * Returns the authorization error for a config resource, or undefined if access is allowed. An unknown resource type passes this check and
+ * fails validation later.
+ */
 export function refusalOfConfigs(
   context: Permissions,
   operation: 'DESCRIBE_CONFIGS' | 'ALTER_CONFIGS',
@@ -75,7 +78,7 @@ export function refusalOfConfigs(
   return context.may(operation, owner, owner === 'CLUSTER' ? undefined : resourceName) ? undefined : refusalOn(owner)
 }
 
-/** The resources whose configs the client may change, and the responses for the others. */
+/** Splits config resources into those that the client may alter, and error responses for the rest. */
 export function sortOutResources<R extends ConfigResource>(context: Permissions, resources: readonly R[]) {
   return sortOut(resources, resource => {
     const refusal = refusalOfConfigs(context, 'ALTER_CONFIGS', resource)
@@ -85,9 +88,10 @@ export function sortOutResources<R extends ConfigResource>(context: Permissions,
 }
 
 /**
- * For requests whose parts succeed or fail alone. The controller checks no permissions, so a denied part must never reach it, even as a
- * duplicate that it would refuse: a later check may take the other duplicate out.
- * @param refusalOf  the answer to a part that this client may not touch
+ * Splits the parts of a request (topics, for example) into allowed parts and error responses.
+ * The controller checks no ACLs, so a denied part must never be forwarded to it. That includes a duplicate, which the controller would
+ * reject: a later filter may remove the other occurrence, and the denied part would then be valid.
+ * @param refusalOf  returns the error response for a part, or undefined if the part is allowed
  */
 export function sortOut<T, R>(parts: readonly T[], refusalOf: (part: T) => R | undefined): { allowed: T[]; refused: R[] } {
   const allowed: T[] = []

@@ -36,7 +36,7 @@ export interface Broker {
   readonly env: Env
   readonly nodeId: number
   readonly clusterId: string
-  /** With the dynamic values that are in force now. */
+  /** The current configuration, including dynamic overrides. */
   readonly config: Config
   /** The configuration that the node was started with. */
   readonly startConfig: Config
@@ -49,9 +49,9 @@ export interface Broker {
   readonly producerIds: ProducerIds
   readonly fetchSessions: FetchSessions
   readonly groups: GroupCoordinator
-  /** Undefined while the cluster allows no transactions, because some nodes may not know them. */
+  /** The transaction coordinator. Undefined until the cluster is upgraded to a feature level with transactions. */
   readonly transactions: TransactionCoordinator | undefined
-  /** Undefined while the cluster allows no share groups, because some nodes may not know them. */
+  /** The share sessions. Undefined until the cluster is upgraded to a feature level with share groups. */
   readonly shares: ShareSessions | undefined
   readonly deadLetters: DeadLetters
   readonly answerMemory: AnswerMemory
@@ -59,7 +59,7 @@ export interface Broker {
   /** Undefined: this broker has no tiered storage. */
   readonly remote: RemoteStorage | undefined
   readonly diskSpace: DiskSpace
-  /** The disk budgets of this node and of its followers. */
+  /** Tracks how many bytes this broker may append under the disk budgets (disk.budget) of itself and its followers. */
   readonly grants: Grants
   readonly departures: Departures
   readonly confirmations: Confirmations
@@ -69,26 +69,26 @@ export interface Broker {
   readonly topicCreation: TopicCreation
   /** The node is closing, so requests must not wait any more. */
   readonly closing: boolean
-  /** The facts about this node that only Ottla reports. */
+  /** Builds the node's status report, an Ottla extension of the DescribeLogDirs response. */
   report(): Promise<NodeReport>
-  /** The work of this broker that has stalled. It needs no disk. */
+  /** Reports which work of this broker has stalled. It does no disk I/O, so it also works while the disk hangs. */
   progress(): Promise<ProgressReport>
   /**
-   * Sends a message of the table in between-brokers/messages.ts. One to this broker itself is answered without the network.
-   * @returns undefined when another broker gave no answer. It may have carried out the request all the same
+   * Sends an inter-broker request (between-brokers/messages.ts). A request to this broker's own id is handled locally.
+   * @returns undefined if no response arrived. The other broker may still have executed the request
    */
   ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined>
-  /** Settles with the controller's response when this broker has applied the decision. */
+  /** Resolves with the controller's response, once this broker has applied the resulting metadata records. */
   agreed<T>(answer: Promise<OperationResult<T>>): Promise<T>
-  /** Includes fenced brokers. Undefined when the broker is not registered or has no such listener. */
+  /** Returns a broker's endpoint, even if it is fenced. Undefined if the broker is not registered or has no such listener. */
   endpointOf(brokerId: number, listenerName: string): BrokerEndpoint | undefined
-  /** Leaves out brokers without an endpoint on that listener. */
+  /** Returns the endpoints of these brokers, skipping brokers that do not have the listener. */
   endpointsOf(brokerIds: Iterable<number>, listenerName: string): readonly BrokerEndpoint[]
   /** The endpoints of all brokers that are registered and not fenced. */
   liveEndpoints(listenerName: string): readonly BrokerEndpoint[]
 }
 
-/** The parts that a controller without a broker has too. They suffice for the requests of its admin listener. */
+/** The subset of `Broker` that also exists on a controller-only node. The handlers of its admin listener need nothing else. */
 export type AdminNode = Pick<
   Broker,
   'env' | 'nodeId' | 'clusterId' | 'config' | 'startConfig' | 'image' | 'supportedFeatures' | 'controller' | 'certificates' | 'agreed'

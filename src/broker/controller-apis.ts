@@ -1,5 +1,5 @@
-// The APIs on the admin listener of a controller, for tools with `--bootstrap-controller`. Facts: KIP-919.
-// Metadata is not among them: that tells a client that it has reached a controller.
+// The APIs on the admin listener of a controller, for tools with `--bootstrap-controller`. Sources: KIP-919.
+// Metadata is deliberately missing: clients recognise a controller by the absence of that API.
 import { ApiVersions } from '../protocol/api/18-api-versions.ts'
 import { ADVERTISED } from './advertised.ts'
 import { saslHandshake } from './api/17-sasl-handshake.ts'

@@ -1,8 +1,8 @@
-// The way of a request: decode the header, decode the body, call the handler, encode the answer. There are three kinds of errors:
+// Dispatches a request: decodes its header and body, calls the handler, and encodes the response. There are three kinds of errors:
 // - errors of the client (ProtocolError, an unknown API or version) close its connection and affect no other
 // - expected errors are error codes in the response
 // - internal errors (a failed assertion) stop the node
-// Every request that can be answered gets an answer, even when its handler fails.
+// If a handler throws, the client still gets an error response.
 
 import type { Clock } from '../env/env.ts'
 import { EnvError } from '../env/env.ts'
@@ -43,22 +43,22 @@ const METADATA = 3
 const OFFSET_COMMIT = 8
 const SHORT_COMMIT_BYTES = 4096
 /**
- * Estimated memory that a request may decode to: 20,000 partitions of a fetch, or 25,000 to 60,000 names. A larger request closes its
- * connection.
+ * Limit on the estimated memory of a decoded request. It allows about 20,000 partitions in a fetch, or 25,000 to 60,000 names. A larger
+ * request closes its connection.
  */
 const MAX_REQUEST_BYTES = 4 * 1024 * 1024
-/** The same for OffsetCommit: a group may commit more than 100,000 partitions at once. */
+/** OffsetCommit has a higher limit on decoded memory, because a group may commit more than 100,000 partitions at once. */
 const MAX_COMMIT_BYTES = 16 * 1024 * 1024
 
 interface Served {
   readonly handler: Handler
   readonly minVersion: number
   readonly maxVersion: number
-  /** The decoded request refers to bytes of the frame. The memory of other frames can be used again as soon as they are decoded. */
+  /** True if the decoded request points into the frame's buffer. Otherwise the buffer can be reused right after decoding. */
   readonly holdsBytes: boolean
 }
 
-/** By API key. */
+/** The served APIs, indexed by API key. */
 type ServedApis = readonly (Served | undefined)[]
 
 function servedApis(handlers: Iterable<Handler>, versions: readonly AdvertisedApi[]): ServedApis {
@@ -83,8 +83,9 @@ function layoutHoldsBytes({ kind, element, fields }: Layout): boolean {
 }
 
 /**
- * Whether a request may run together with the ones of its kind directly before it. Produce and OffsetCommit may: they take effect at once,
- * in order, and only their answers wait. Long commits may not, because their decoded requests would wait in memory.
+ * Whether a request may start while earlier requests of its connection still wait for their responses. This is safe for Produce and
+ * OffsetCommit: they append in order, and then only wait for the flush and replication. Large commits are excluded, because their decoded
+ * requests would pile up in memory.
  */
 export function mayOverlap(frame: Buffer): boolean {
   if (frame.length < 2) return false
@@ -92,14 +93,17 @@ export function mayOverlap(frame: Buffer): boolean {
   return apiKey === PRODUCE || (apiKey === OFFSET_COMMIT && frame.length <= SHORT_COMMIT_BYTES)
 }
 
-/** Whether a request lets those behind it overlap with those before it. Metadata does: they were sent without its answer. */
+/**
+ * Whether later requests of the connection may start before this request. True for Metadata: the client sent the later requests without
+ * waiting for the Metadata response, so they cannot depend on it.
+ */
 export function givesWay(frame: Buffer): boolean {
   return frame.length >= 2 && frame.readInt16BE(0) === METADATA
 }
 
 /**
- * A long list of names decodes to many times its bytes. Produce requests are no such lists, and the decoder limits the partitions they
- * name.
+ * Whether a request is expensive to decode. A long list of names takes many times its wire size in memory. Large Produce requests are
+ * cheap: they consist mostly of record bytes, and the decoder limits their partition count.
  */
 export function isHeavy(frame: Buffer): boolean {
   return frame.length >= HEAVY_BYTES && frame.readInt16BE(0) !== PRODUCE
@@ -111,13 +115,13 @@ const HOW_TO_LOG_IN = 'set security.protocol=SASL_PLAINTEXT (or SASL_SSL), sasl.
 export interface DispatcherOptions {
   /** Called with an internal error. The node must stop then. */
   readonly fail: (error: Error) => void
-  /** Missing: every client may do everything. */
+  /** Without an authorizer, every client may do everything. */
   readonly authorizer?: Authorizer | undefined
-  /** The quotas of the cluster, kept up to date by their owner. */
+  /** The cluster's client quotas. The caller keeps this object up to date. */
   readonly quotas?: ClientQuotas | undefined
-  /** Missing: no listener has logins. */
+  /** The SASL settings by listener. Undefined if no listener uses SASL. */
   readonly logins?: Logins | undefined
-  /** Receives the requests in place of their handlers. */
+  /** If set, each request goes to this function instead of directly to its handler. */
   readonly intercept?: Interceptor | undefined
   /** Also serves the versions that Kafka calls unstable. */
   readonly allowsUnstable?: boolean
@@ -132,9 +136,9 @@ export class Dispatcher {
   readonly #intercept: Interceptor | undefined
   #served: ServedApis
 
-  /** Serves only these handlers. */
+  /** Creates a dispatcher for a controller's admin listener, which serves only the given handlers. */
   static forController(node: AdminNode, handlers: readonly AdminHandler[], o: Omit<DispatcherOptions, 'intercept'>): Dispatcher {
-    // Neither the dispatcher nor these handlers use the other parts of a broker.
+    // The cast is safe: the dispatcher and admin handlers use only the fields of `AdminNode`.
     const dispatcher = new Dispatcher(node as Broker, o)
     dispatcher.#served = servedApis(handlers, ADVERTISED)
     return dispatcher
@@ -162,7 +166,8 @@ export class Dispatcher {
       }
       const { handler, header } = addressed
       const context = new Context(this.#broker.env.clock, this.#access, request, header)
-      // Before their login, all clients are User:ANONYMOUS: one of them could use up the quota with which the others log in.
+      // Quotas do not apply before authentication. All such clients are User:ANONYMOUS, so one could use up the quota and delay the logins
+      // of all others.
       const awaitsLogin = session.login !== undefined && session.login.session === undefined
       if (this.#quotas?.isEmpty === false && !awaitsLogin)
         context.allowance = this.#allowance(this.#quotas, context, header.apiKey, frame.length)
@@ -185,7 +190,7 @@ export class Dispatcher {
     }
   }
 
-  /** Returns false if the client has to log in first. Its request is answered here, and reaches no handler. */
+  /** Returns false if the client must authenticate first. In that case this method deals with the request, and no handler sees it. */
   #mayServe(request: IncomingRequest, session: ClientSession, login: Login): boolean {
     const { env } = this.#broker
     if (isLoggedIn(login, env.clock.now())) return true
@@ -201,7 +206,7 @@ export class Dispatcher {
     return false
   }
 
-  /** Answers in the form of the request's own API, and ends the connection. */
+  /** Sends an error response for the request's API, and then closes the connection. */
   #refuse(request: IncomingRequest, { errorCode, message: errorMessage }: Omit<Extract<LoginAnswer, { type: 'refuse' }>, 'type'>): void {
     const { frame } = request
     const addressed = readAddress(frame, this.#served)
@@ -312,14 +317,14 @@ export class Dispatcher {
     return { errorCode: UNKNOWN_SERVER_ERROR, errorMessage: 'The server met an error of its own; its log says more.' }
   }
 
-  /** An internal error for which there is no answer. */
+  /** Closes the connection and stops the node, after an internal error that cannot be turned into a response. */
   #stop(error: unknown, request: IncomingRequest): void {
     request.close('the node met an error of its own')
     this.#fail(error instanceof Error ? error : new Error(String(error)))
   }
 }
 
-/** A decoded request until it is answered. */
+/** A decoded request that has not got its response yet. */
 interface Work {
   readonly request: IncomingRequest
   readonly handler: Handler
@@ -380,7 +385,7 @@ class Context implements RequestContext {
     return this.#access === undefined || this.#access.authorizer.allowsOnAny(this.session, operation, type)
   }
 
-  /** Created at the first use, because most requests need no slices. */
+  /** Created lazily, because most requests are too short to need time slices. */
   get slices(): Slices {
     this.#slices ??= new Slices(this.#clock, this.connection)
     return this.#slices
@@ -413,7 +418,7 @@ function readAddress(frame: Buffer, apis: ServedApis): Pick<Work, 'handler' | 'h
   return { handler, header }
 }
 
-/** Tells the client how long its connection is going to rest. Records that it fetched count for its quota. */
+/** Sets `throttleTimeMs` in the response. For Fetch, it first charges the returned bytes to the client's quota. */
 function withThrottleTime({ handler, context }: Work, answer: HandlerResult<Api>): HandlerResult<Api> {
   if (answer === NO_RESPONSE || answer instanceof CloseConnection) return answer
   if (handler.api === Fetch) context.allowance?.charge('consumer_byte_rate', recordBytes(answer as ResponseOf<typeof Fetch>))
@@ -440,7 +445,7 @@ function encodeAnswer({ handler, header }: Work, answer: HandlerResult<Api>): Ou
   return encodeResponse(handler.api, header.apiVersion, header.correlationId, answer as never)
 }
 
-/** @param bufferRefs  on the memory that the answer refers to */
+/** @param bufferRefs  the pooled buffers that the response points into; released after it is sent */
 function settle(request: IncomingRequest, outcome: Outcome, bufferRefs?: readonly Releasable[]): void {
   if (outcome === NO_RESPONSE) request.respondNothing()
   else if (outcome instanceof CloseConnection) request.close(outcome.reason)

@@ -1,6 +1,6 @@
-// Holds requests that arrive before the node can answer. The node binds its ports before it registers, because the registration names them.
-// A request waits for at most three seconds, because the controllers may take any time; then its connection is closed, and the client tries
-// again.
+// Queues requests that arrive while the node is still starting. The ports open early, because the broker's registration must contain them.
+// Registration can take arbitrarily long, so a request waits for at most three seconds. Then its connection is closed, and the client
+// retries.
 import type { Env, Timer } from '../env/env.ts'
 import { TIME } from '../limits/budgets.ts'
 import type { IncomingRequest } from '../net/kafka/server.ts'

@@ -1,4 +1,5 @@
-// The handler of an API answers decoded requests. It also shapes the answer to a request that fails, so no response is ever missing.
+// The interface of request handlers. A handler turns a decoded request into a response. It also builds the error response for a request
+// that fails, so no response is ever missing.
 
 import type { ServerConnection } from '../net/kafka/server.ts'
 import type { Api, RequestOf, ResponseOf } from '../protocol/schema.ts'
@@ -9,10 +10,10 @@ import type { Allowance } from './limits/allowance.ts'
 import type { ClientSession } from './session.ts'
 import type { Slices } from './slices.ts'
 
-/** The client asked for no answer (Produce with acks=0). */
+/** A handler returns this when the client expects no response (Produce with acks=0). */
 export const NO_RESPONSE = Symbol('no response')
 
-/** For errors that the protocol cannot express in a response. */
+/** A handler returns this to close the connection, for errors that the protocol cannot express in a response. */
 export class CloseConnection {
   readonly reason: string
   constructor(reason: string) {
@@ -25,30 +26,29 @@ export type HandlerResult<A extends Api> = ResponseOf<A> | typeof NO_RESPONSE | 
 /** One request, and the client that sent it. */
 export interface RequestContext {
   readonly version: number
-  /** '' when the client gave none. */
+  /** The client id from the request header; '' if the client sent none. */
   readonly clientId: string
-  /** A request that parks must listen to its `onClose`, or a client could park requests without end. */
+  /** A request that waits must stop waiting on `onClose`. Otherwise a client could pile up waiting requests by reconnecting. */
   readonly connection: ServerConnection
   readonly session: ClientSession
-  /** Works through long lists in slices, between which other requests are served. Work that must be done as one happens before or after. */
+  /** Lets a handler yield to other requests while it loops over a long list. Do not yield inside work that must be atomic. */
   readonly slices: Slices
   /** Reference to the request buffer. Call `retain()` to keep bytes after the response (see `keepsNothing`). */
   readonly bufferRef: BufferRef | undefined
-  /** Undefined while the cluster has no quotas. */
+  /** Charges this request to the client's quotas. Undefined if the cluster has no quotas. */
   readonly allowance?: Allowance | undefined
-  /** Set by an interceptor: the client is throttled for at least this long after the answer, in milliseconds. */
+  /** Set by an interceptor: the client is throttled for at least this long after the response, in milliseconds. */
   throttleMs?: number
-  /** Set by the handler: references to the memory that its answer refers to. They are released once the socket has taken the answer. */
+  /** Set by the handler: the pooled buffers that its response points into. They are released once the response is written. */
   responseBuffers?: readonly Releasable[] | undefined
-  /** Set by the handler: the reason why the connection ends after this answer. */
+  /** If the handler sets this, the connection is closed after the response, with this reason. */
   endsBecause?: string | undefined
   /**
-   * Whether the client may carry out the operation on a resource. A refusal is logged. Always true without an authorizer, and then nothing
-   * is allocated.
-   * @param name  of the resource; the cluster has none
+   * Whether the ACLs allow the client this operation on a resource. A denial is logged. Always true without an authorizer.
+   * @param name  the resource name; omit it for the cluster
    */
   may(operation: AclOperation, type: ResourceType, name?: string): boolean
-  /** The same without a line in the log: for questions that the client did not ask itself, such as what to show in a list. */
+  /** Like `may`, but does not log a denial. Use it where a denial is normal, such as when filtering a list of topics. */
   maySilently(operation: AclOperation, type: ResourceType, name?: string): boolean
   /** Whether the client may carry out the operation on at least one resource of the type. */
   mayOnAny(operation: AclOperation, type: ResourceType): boolean
@@ -57,9 +57,9 @@ export interface RequestContext {
 export interface Handler<A extends Api = Api, Parts = Broker> {
   readonly api: A
   readonly answer: (broker: Parts, request: RequestOf<A>, context: RequestContext) => HandlerResult<A> | Promise<HandlerResult<A>>
-  /** After the answer, only holders of a retained buffer reference refer to the request's bytes, so their memory can be used again. */
+  /** If true, the dispatcher releases the request buffer with the response. Code that needs the bytes longer must call `retain()`. */
   readonly keepsNothing?: true
-  /** The answer when the request failed as a whole. */
+  /** Builds the error response for a request that failed as a whole. */
   failed(
     request: RequestOf<A>,
     error: { readonly errorCode: number; readonly errorMessage: string },
@@ -68,8 +68,8 @@ export interface Handler<A extends Api = Api, Parts = Broker> {
 }
 
 /**
- * Receives each request in place of its handler, and calls the handler or answers itself. Nodes that serve metrics count requests with it.
- * Embedded clusters of ottla/testing cause faults with it; no configuration can do that.
+ * Middleware around handlers: it gets each request, and either calls the handler or responds itself. It is used to count requests for
+ * metrics, and by ottla/testing to inject faults. No configuration setting can turn on fault injection.
  */
 export type Interceptor = (
   handler: Handler,
@@ -79,7 +79,7 @@ export type Interceptor = (
 ) => HandlerResult<Api> | Promise<HandlerResult<Api>>
 
 export function handler<A extends Api>(api: A, parts: Omit<Handler<A>, 'api'>): Handler {
-  // One list holds the handlers of all APIs. The dispatcher gives each of them a request that its own codec decoded.
+  // The cast lets one list hold the handlers of all APIs. It is safe because the dispatcher decodes each request with its handler's `api`.
   return { api, ...parts } as unknown as Handler
 }
 

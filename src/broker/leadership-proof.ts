@@ -1,8 +1,13 @@
-// Some responses can cost a client its position: OFFSET_OUT_OF_RANGE, a diverging or unknown epoch, "no record after this time", the latest
-// offset, and committed offsets. A leader that has been replaced must not give them, because its successor may have newer records. The
-// lease is not enough: the controller may move a leadership while the lease lasts. So the broker asks the controller,
-// which asks its majority.
-// We differ from Kafka, whose leader gives these responses until it learns of its successor.
+// Confirms that this broker is still the leader, before it sends a response that could make a consumer reset its position. These responses
+// are OFFSET_OUT_OF_RANGE, a diverging or unknown epoch, "no record after this time", the latest offset, and committed offsets.
+//
+// Example: broker 1 leads, and its log ends at offset 100. The controller moves the leadership to broker 2, and broker 1 has not heard of
+// it yet. A consumer reads up to 120 from broker 2, gets stale metadata, and fetches offset 120 from broker 1. OFFSET_OUT_OF_RANGE would
+// trigger auto.offset.reset, and the consumer would skip or repeat records.
+//
+// A valid lease does not rule this out, because the controller may move a leadership during the lease. So broker 1 first catches up with
+// the controller, which confirms its own leadership with a majority. Broker 1 then sees the new epoch and returns NOT_LEADER_OR_FOLLOWER.
+// We differ from Kafka, whose old leader sends these responses until it learns of its successor.
 import { within } from '../env/env.ts'
 import { TIME } from '../limits/budgets.ts'
 import { KafkaError, UNSUPPORTED_VERSION } from '../protocol/errors.ts'
@@ -11,7 +16,7 @@ import type { Broker } from './broker.ts'
 
 const WAIT_MS = TIME.leadershipProof.size
 
-/** Belongs to one request, and asks the controller at most once. */
+/** Confirms leadership for the partitions of one client request, with at most one round trip to the controller. */
 export class LeadershipProof {
   readonly #broker: Broker
   #confirmed: Promise<boolean> | undefined
@@ -32,12 +37,15 @@ export class LeadershipProof {
   }
 }
 
-/** False if this is the only replica, so that its latest offset needs no proof. */
+/** False if this leader is the partition's only replica. No other broker can take over then, so leadership needs no confirmation. */
 export function canBeReplaced({ leader }: LocalReplica): boolean {
   return leader?.followers.size !== 0
 }
 
-/** The questions of one broker to the controller. One is under way at a time, and all requests that come meanwhile share the next one. */
+/**
+ * Confirms with the controller that this broker's metadata is up to date. Only one such request is in flight at a time. Callers that arrive
+ * in the meantime share the next request.
+ */
 export class Confirmations {
   readonly #broker: Broker
   #last: Promise<unknown> = Promise.resolve()
@@ -47,7 +55,7 @@ export class Confirmations {
     this.#broker = broker
   }
 
-  /** Settles with true when the image has every change that was committed before this call, and with false if that takes too long. */
+  /** Resolves to true once the metadata image has every change that was committed before this call, or to false on a timeout. */
   next(): Promise<boolean> {
     this.#last = this.#next ??= this.#last.then(() => {
       this.#next = undefined
@@ -62,7 +70,7 @@ export class Confirmations {
     const asked = this.#broker.agreed(controller.confirmMetadata({ timeoutMs: WAIT_MS })).then(
       () => (isConfirmed = true),
       (error: unknown) => {
-        // Under a controller of an older release the lease has to do.
+        // A controller of an older release does not support this request. In that case, rely on the leadership lease alone.
         if (error instanceof KafkaError) isConfirmed = error.code === UNSUPPORTED_VERSION
         else if (!this.#broker.closing) throw error
       },

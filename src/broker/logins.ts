@@ -1,5 +1,5 @@
-// Logins of clients (SASL). src/security/sasl/login.ts has the rules; this file carries them out: it finds the users, has tokens checked,
-// and holds back the answer to a refused login.
+// The I/O side of SASL authentication: looks up users, verifies tokens, and delays the response to a failed login. The state machine is in
+// src/security/sasl/login.ts.
 import { type Config, type LoginSettings, loginSettings, type SignedRules } from '../config/config.ts'
 import { type Env, sleep } from '../env/env.ts'
 import { keyOfCredential, type MetadataImage } from '../metadata/image/image.ts'
@@ -9,10 +9,10 @@ import { type LoginAnswer, type LoginContext, type LoginEvent, type LoginRules, 
 import { checkUnsecured } from '../security/sasl/oauthbearer.ts'
 import type { ClientSession } from './session.ts'
 
-/** The rules for each listener whose clients log in, by its name. */
+/** The SASL settings of each listener that requires authentication, by listener name. */
 export type Logins = ReadonlyMap<string, LoginRules>
 
-/** Makes the function that checks signed tokens. It needs the clock and the network of the machine. */
+/** Creates the verifier for signed OAuth tokens. It is injected because it needs the real clock and network. */
 export type SignedTokens = (rules: SignedRules) => LoginRules['checkToken']
 
 export interface LoginSources {
@@ -22,11 +22,11 @@ export interface LoginSources {
   readonly image: () => MetadataImage
   /** Undefined: signed tokens are refused. */
   readonly signedTokens?: SignedTokens | undefined
-  /** Known to the nodes of the cluster alone. */
+  /** A secret that only the nodes of this cluster know. */
   readonly secret: Uint8Array
 }
 
-/** @throws ConfigError */
+/** Builds the SASL settings of each listener. @throws ConfigError if they are invalid */
 export function loginsOf(env: Pick<Env, 'clock'>, config: Config, { listeners, users, image, secret, signedTokens }: LoginSources): Logins {
   const stored: AccountSources['stored'] = (mechanism, name) => image().scramCredentials.get(keyOfCredential({ mechanism, name }))
   const storedIterations: AccountSources['storedIterations'] = wanted => {
@@ -67,7 +67,7 @@ interface Client {
   readonly connection: ServerConnection
 }
 
-/** Carries out one step of a login. Settles later if the login is refused, so that passwords cannot be tried quickly. */
+/** Runs one step of a SASL exchange. A failed login resolves only after a delay, to slow down password guessing. */
 export async function takeLoginStep({ env, config }: Broker, { session, connection }: Client, event: LoginEvent): Promise<LoginAnswer> {
   const delayMs = config['connection.failed.authentication.delay.ms']
   const login = session.login!
@@ -86,7 +86,7 @@ export async function takeLoginStep({ env, config }: Broker, { session, connecti
   return answer
 }
 
-/** Answers a token that came without a header of Kafka's, after version 0 of the handshake. Such a client is refused without an answer. */
+/** Handles a raw SASL token, which has no Kafka request header (after SaslHandshake v0). A failed login just closes the connection. */
 export async function answerRawToken(broker: Broker, session: ClientSession, request: IncomingRequest): Promise<void> {
   const { connection, frame } = request
   const answer = await takeLoginStep(broker, { session, connection }, { type: 'token', bytes: frame })

@@ -16,7 +16,7 @@ export interface PartitionView {
   readonly offlineReplicas: readonly number[]
 }
 
-/** @param listenerName  the listener of this client. It must reach the leader through the listener of the same name */
+/** @param listenerName  the listener that the client is connected to. The leader counts as reachable only if it has this listener */
 export function viewOf(broker: Broker, topic: TopicImage, state: PartitionImage, listenerName: string): PartitionView {
   const errorCode = leaderError(broker, topic, state, listenerName)
   return {
@@ -30,7 +30,7 @@ export function viewOf(broker: Broker, topic: TopicImage, state: PartitionImage,
   }
 }
 
-/** The leaders that the topics of an answer name. */
+/** Returns the ids of all partition leaders in these topics. */
 export function leadersOf(topics: readonly { readonly partitions: readonly Pick<PartitionView, 'leaderId'>[] }[]): Set<number> {
   const leaderIds = new Set<number>()
   for (const { partitions } of topics) for (const { leaderId } of partitions) leaderIds.add(leaderId)
@@ -43,14 +43,15 @@ export function isLedElsewhere({ replicas }: Broker, topic: TopicImage | undefin
 }
 
 /**
- * Ends the connection after this response if the metadata here may name the wrong leaders. Clients prefer a broker to which they have a
- * connection, so they would ask this one again and again.
+ * Closes the connection after this response if this broker's metadata may be stale, so that the client tries another broker. Clients prefer
+ * an open connection, and would otherwise keep getting the same wrong leaders from here.
  */
 export function sendOnIfOutdated({ replicas, config }: Broker, context: RequestContext): void {
   const { software, refusedBatches } = context.session
   // Our own client tries other brokers by itself.
   if (software?.name === CLIENT_SOFTWARE.clientSoftwareName) return
-  // Without any controller, all brokers lose their leases. Consumers and tools can then do no better than to stay.
+  // A long-expired lease disconnects only producers whose batches were refused. If the controller is down, the leases of all brokers
+  // expire, so consumers and tools would gain nothing by switching brokers.
   const isCutOff = refusedBatches !== undefined && config['broker.demotion.enable'] && replicas.all()[0]?.isLeaseLongOver === true
   if (replicas.isOutdated || isCutOff) context.endsBecause = 'the metadata of this broker are out of date'
 }

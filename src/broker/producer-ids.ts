@@ -1,6 +1,6 @@
 // Assigns producer ids from blocks that the metadata log has given to this broker. No id is used before its block is committed. The rest of
 // a block is never used after the process ends. The next block is requested before the current one is used up.
-// Facts: org.apache.kafka.coordinator.transaction.RPCProducerIdManager.
+// Sources: org.apache.kafka.coordinator.transaction.RPCProducerIdManager.
 
 export interface ProducerIdBlock {
   readonly firstProducerId: number

@@ -1,16 +1,19 @@
-// Batches that must be stored before later ones of the same producer.
-// An idempotent producer numbers its batches and has several in flight. If one is refused with a retriable error (too few in-sync replicas,
-// an expired lease, a full disk), the later ones leave a gap, and the producer sends all of them again. Each connection keeps a note of
-// such a refusal, and the later batches get a retriable error too. Facts about librdkafka (rdkafka_request.c, rdkafka_broker.c):
-// - On OUT_OF_ORDER_SEQUENCE_NUMBER it raises its epoch for all partitions, and sends every unacknowledged batch again under new numbers.
-//   Those that were stored already are then stored twice.
-// - When a batch succeeds, it takes all earlier ones for acknowledged and never sends them again. It may also send a refused batch to
-//   another leader and come back later. So a note cannot wait for its batch: it ends with any batch that is stored behind it.
-// - The log does not notice the gap of an unknown producer, which may start at any sequence (KIP-360). If it stored a later batch as the
-//   first one, the refused one would be taken for acknowledged, or be refused for good (KAFKA-14359).
-// - After a change of leader, its thread for the new leader may send later batches before the thread for the former leader has returned
-//   a refused one to the queue. The new leader has no note of that refusal.
-// We differ from Kafka, whose broker answers OUT_OF_ORDER_SEQUENCE_NUMBER, and stores the later batch of an unknown producer.
+// Keeps an idempotent producer's batches in order after one of them was refused with a retriable error (too few in-sync replicas, an
+// expired lease, a full disk). Each connection remembers such refusals, and gives the following batches a retriable error too.
+//
+// Example: the log has sequences 0-9, and batches 10-19, 20-29 and 30-39 are in flight. Batch 10-19 gets NOT_ENOUGH_REPLICAS, and then the
+// ISR recovers. Batches 20-29 and 30-39 now leave a gap. They get NOT_ENOUGH_REPLICAS as well, and the producer resends all three in order.
+//
+// We differ from Kafka, which returns OUT_OF_ORDER_SEQUENCE_NUMBER for the later batches, or stores them if the producer is unknown. The
+// rules here follow from how librdkafka behaves (rdkafka_request.c, rdkafka_broker.c):
+// - On OUT_OF_ORDER_SEQUENCE_NUMBER it bumps its epoch for all partitions, and resends every unacknowledged batch with new sequences.
+//   Batches that were already stored become duplicates.
+// - When a batch succeeds, it treats all earlier batches as acknowledged. It may also resend a refused batch to another leader. So the
+//   refused batch may never return here, and a refusal is forgotten as soon as a later batch is stored.
+// - An unknown producer may start at any sequence (KIP-360), so the log cannot see the gap. If the log stored 20-29 first, batch 10-19
+//   would be treated as acknowledged, or be rejected permanently (KAFKA-14359).
+// - After a leader change, it may send later batches to the new leader before it has requeued a batch that the old leader refused. The new
+//   leader knows nothing of that refusal.
 import type { Producer } from '../log/producers/producer-state.ts'
 import * as batch from '../protocol/batch.ts'
 import { NOT_LEADER_OR_FOLLOWER } from '../protocol/errors.ts'
@@ -25,11 +28,11 @@ export interface RefusedBatches {
   lastSequence: number
   errorCode: number
   /**
-   * Batches that arrived since the last refusal, and before the missing one was sent again. They may have been in flight when the producer
-   * got the error.
+   * How many later batches have arrived since the last refusal, while the missing batch has not been resent. A few are normal: they were
+   * already in flight when the producer got the error.
    */
   laterCount: number
-  /** The oldest batch that was held back, in this leader epoch, from becoming the first one of an unknown producer. */
+  /** For a producer that the log does not know: the lowest sequence that `refusedAsFirst` has refused, and in which leader epoch. */
   heldBack?: { readonly sequence: number; readonly leaderEpoch: number }
 }
 
@@ -43,28 +46,28 @@ export interface BatchPlace {
 
 type Session = Pick<ClientSession, 'refusedBatches'>
 
-/** Limit of entries for one connection. Beyond it those with the oldest refusal are forgotten. */
+/** Maximum number of refusals that one connection remembers. Beyond it, the oldest is dropped. */
 const MOST_REFUSALS = 1000
 /** Longest topic name. Longer ones are ignored, because no such topic can exist. */
 const LONGEST_TOPIC = 249
 /**
- * Clients have at most five batches of a partition in flight. After more later batches than this, the missing one will not come: the gap is
- * the producer's fault.
+ * Clients have at most five batches per partition in flight. If more than this many batches arrive after a gap, the producer is not going
+ * to resend the missing batch, and the gap is treated as a real sequence error.
  */
 const MOST_LATER = 10
-/** Sequences begin again at 0 after 2^31-1. The later one of two sequences is less than half of that range ahead. */
+/** Sequences wrap to 0 after 2^31-1. A sequence counts as later than another if it is ahead by less than half of that range. */
 const SEQUENCE_MASK = 0x7fffffff
 const HALF_OF_SEQUENCES = 0x40000000
 
 /**
- * Call it for a batch that gets a retriable error for a reason of its own, not for one that only follows a refused batch. Every such
- * refusal protects the batches behind it anew, whatever became of earlier ones.
+ * Remembers that a batch got a retriable error, and resets `laterCount`. Do not call it for a batch that was refused only because it
+ * follows another refused batch.
  */
 export function noteRefusal(session: Session, o: BatchPlace & { readonly errorCode: number }): void {
   if (o.topic.length <= LONGEST_TOPIC && batch.producerId(o.b, 0) >= 0) note(session, o, o.errorCode)
 }
 
-/** Call it for a batch that is in the log. No batch before it is missing, so the producer need not send any of them again. */
+/** Call it when a batch is in the log. Forgets the refusals up to that batch, since the producer will not resend those batches. */
 export function noteStored(session: Session, o: BatchPlace): void {
   const refused = noteOf(session, o)
   if (refused !== undefined && distance(refused.firstSequence, batch.baseSequence(o.b, 0)) >= 0) pass(session, o, refused)
@@ -76,7 +79,7 @@ export function refusedBefore(session: Session, o: BatchPlace): RefusedBatches |
   if (refused === undefined) return undefined
   const sequence = batch.baseSequence(o.b, 0)
   const ahead = distance(refused.firstSequence, sequence)
-  // This is the missing batch. The one after it comes next, unless this one is refused again.
+  // The producer has resent the missing batch, so expect the batch after it next.
   if (ahead === 0) pass(session, o, refused)
   if (ahead <= 0 || ++refused.laterCount > MOST_LATER) return undefined
   if (distance(refused.lastSequence, sequence) > 0) refused.lastSequence = sequence
@@ -84,9 +87,11 @@ export function refusedBefore(session: Session, o: BatchPlace): RefusedBatches |
 }
 
 /**
- * Call it in place of `refusedBefore` if the log would take any sequence of this producer. Where an earlier batch may be missing, a batch
- * becomes the first one only when the producer has begun again with it. Producers send their oldest batch first after an error.
- * @param o  isTakenOver: another broker led a short time ago, and may have refused earlier batches
+ * Replaces `refusedBefore` for a producer that the log does not know, and would accept at any sequence. If an earlier batch may be missing,
+ * this batch is refused. After an error a producer resends its oldest batch first, which shows where it really starts.
+ * Example: a new leader gets sequence 20 from an unknown producer, and refuses it. If the retry starts at 20, nothing was missing, and 20
+ * is stored. If the retry starts at 10, batch 10 is refused once in the same way, and is then stored before 20.
+ * @param o.isTakenOver  another broker was the leader recently, and may have refused earlier batches
  * @returns undefined if the batch may be appended
  */
 export function refusedAsFirst(
@@ -99,7 +104,7 @@ export function refusedAsFirst(
   const isAgain = earlier?.heldBack?.leaderEpoch === leaderEpoch && earlier.heldBack.sequence === sequence
   let refused = refusedBefore(session, o)
   if (refused === undefined && !isAgain) {
-    // The missing batch will not come. The batches that were held back for it must still be stored in their order.
+    // The producer is not resending the missing batch. Keep refusing for a while, so that it restarts at the oldest held-back batch.
     if (earlier !== undefined && earlier.laterCount > MOST_LATER) refused = earlier.laterCount <= 2 * MOST_LATER ? earlier : undefined
     else if (o.isTakenOver && sequence !== 0) refused = note(session, o, NOT_LEADER_OR_FOLLOWER)
   }
@@ -110,11 +115,12 @@ export function refusedAsFirst(
 }
 
 /**
- * Call it for a batch that leaves a gap and does not follow a batch that this broker refused. The former leader may have refused the
- * missing batch if the producer has stored nothing since this broker became leader, or if none of that is acknowledged yet.
- * Invariant: until then every batch after a gap gets a retriable error, until more than MOST_LATER of them came before the batch that is
- * missing in the log. Other batches that this broker refused do not matter: they come later than the missing one.
- * @param o  epochStartOffset: log end offset when this broker became leader. takenOver: given if another broker led a short time ago
+ * Handles a sequence gap that no refusal on this connection explains. The previous leader may have refused the missing batch. That is
+ * assumed while the producer has stored nothing under this leader or, soon after a leader change, nothing that is committed yet.
+ * Example: the log has sequences 0-9, and the old leader refused 10-19. The new leader gets 20-29 first. It returns NOT_LEADER_OR_FOLLOWER,
+ * which is retriable, and expects sequence 10. After MAX_LATER_BATCHES batches without 10, the gap is a real sequence error.
+ * @param o.epochStartOffset  the log end offset when this broker became leader
+ * @param o.takenOver  set if another broker was the leader recently
  */
 export function refusedElsewhere(
   session: Session,
@@ -133,7 +139,7 @@ export function refusedElsewhere(
       : firstHere === undefined || firstHere.lastOffset >= takenOver.highWatermark
   if (!isNewHere) return undefined
   const missingSequence = last !== undefined && producer.epoch === batch.producerEpoch(o.b, 0) ? (last.lastSequence + 1) & SEQUENCE_MASK : 0
-  // `refusedBefore` has counted this batch, and waits for the missing one no longer.
+  // This gap is already tracked, and `refusedBefore` has given up waiting for the missing batch.
   if (noteOf(session, o)?.firstSequence === missingSequence) return undefined
   const refused = note(session, o, NOT_LEADER_OR_FOLLOWER)
   refused.firstSequence = missingSequence
@@ -157,7 +163,7 @@ function note(session: Session, o: BatchPlace, errorCode: number): RefusedBatche
   return refused
 }
 
-/** The note for the producer and epoch of this batch. A note for an earlier epoch is dropped: its batches have new numbers by now. */
+/** Returns the refusals for this batch's producer and epoch. An entry of an older epoch is dropped, since sequences restart per epoch. */
 function noteOf({ refusedBatches: refusals }: Session, o: BatchPlace): RefusedBatches | undefined {
   if (refusals === undefined || refusals.size === 0) return undefined
   const key = keyOf(o)
@@ -167,7 +173,7 @@ function noteOf({ refusedBatches: refusals }: Session, o: BatchPlace): RefusedBa
   return refused?.producerEpoch === producerEpoch ? refused : undefined
 }
 
-/** Moves the note behind this batch, and drops it if no refused batch is left. */
+/** Advances the expected sequence past this batch, and drops the entry if no refused batch is left. */
 function pass(session: Session, o: BatchPlace, refused: RefusedBatches): void {
   refused.firstSequence = (batch.lastSequence(o.b, 0) + 1) & SEQUENCE_MASK
   refused.laterCount = 0

@@ -9,24 +9,24 @@ import type { RefusedBatches } from './refused-batches.ts'
 
 export interface ClientSession extends AuthorizedClient {
   principal: Principal
-  /** Undefined at a listener without logins. */
+  /** The state of SASL authentication. Undefined if the listener does not use SASL. */
   readonly login: Login | undefined
-  /** As in the header of the latest request; '' when the client gave none. */
+  /** The client id in the header of the latest request; '' if the client sent none. */
   clientId: string
   /** Name and version of the client library, from ApiVersions. Undefined for clients that do not send them (below v3). */
   software: { readonly name: string; readonly version: string } | undefined
-  /** By partition and producer, the oldest first. Undefined until a batch is refused. */
+  /** Batches that got a retriable error, by partition and producer, oldest first. Undefined until a batch is refused. */
   refusedBatches: Map<string, RefusedBatches> | undefined
   /**
-   * Settles when a produce request that waits for the transaction coordinator or a disk budget has appended its batches. Later ones wait
-   * behind it.
+   * Set while a produce request waits for the transaction coordinator or for disk space. Resolves when it has appended its batches. Later
+   * produce requests of the connection wait for it, to keep their order.
    */
   appending?: Promise<void> | undefined
-  /** Undefined until an answer names another broker as a leader. */
+  /** When each leader was last pinged for this connection (departures/leader-checks.ts). Created on first use. */
   leadersCheckedAt?: CheckedAt
 }
 
-/** @param logins  how clients log in at the listeners; undefined if they never have to */
+/** Returns the connection's session, creating it on first use. @param logins  the SASL settings; undefined if no listener uses SASL */
 export function sessionOf(connection: ServerConnection, logins?: Logins): ClientSession {
   connection.session ??= newSession(connection, logins)
   return connection.session as ClientSession

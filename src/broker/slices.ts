@@ -6,16 +6,16 @@ import type { ServerConnection } from '../net/kafka/server.ts'
 import { ProtocolError } from '../protocol/errors.ts'
 
 const SLICE_MS = 2
-/** The same limit in elements. In simulations only this one counts, because no time passes during work. */
+/** Maximum number of elements per slice. Simulations depend on this limit, because their clock does not advance during work. */
 const SLICE_THINGS = 2048
-/** Elements between two readings of the clock. */
+/** The clock is read once per this many elements. */
 const THINGS_PER_CHECK = 16
 
-/** The slices of one request. */
+/** Splits the work of one request into time slices, and yields to other requests between them. */
 export class Slices {
   readonly #clock: Clock
   readonly #connection: Pick<ServerConnection, 'rest'>
-  /** False after each turn of the event loop, because a request that waited did not block it. */
+  /** True while a slice is being timed. Reset on each event loop turn, so that time spent waiting does not count as work. */
   #isRunning = false
   #startedAt = 0
   #things = 0
@@ -33,8 +33,8 @@ export class Slices {
   }
 
   /**
-   * Call it before each element of a list. If it returns true, call `next` and wait for it.
-   * @param things  work of this element, compared with an ordinary one
+   * Whether the current time slice is used up. Call it before each element of a list, and `await next()` if it returns true.
+   * @param elements  the cost of this element; an ordinary element costs 1
    */
   isOver(things = 1): boolean {
     this.#things += things
@@ -52,7 +52,7 @@ export class Slices {
   }
 
   /**
-   * Settles when it is this request's turn again.
+   * Resolves when it is this request's turn again.
    * @throws ProtocolError when the client has closed the connection
    */
   async next(): Promise<void> {
@@ -63,7 +63,7 @@ export class Slices {
     this.#nextCheck = THINGS_PER_CHECK
   }
 
-  /** Runs a generator to its end. @throws ProtocolError as `next`, and everything that the generator throws */
+  /** Runs a generator to its end, in time slices. @throws ProtocolError if the client disconnects, and whatever the generator throws */
   async run<T>(steps: Generator<undefined, T>, thingsPerStep: number): Promise<T> {
     for (;;) {
       const { done, value } = steps.next()

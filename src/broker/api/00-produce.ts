@@ -1,17 +1,18 @@
-// Produce: appends one batch per partition and answers when it is as safe as the client asked. KIP-98, KIP-467, KIP-516, KIP-951.
+// Produce: appends one batch per partition and responds when the batch is as durable as `acks` demands. KIP-98, KIP-467, KIP-516, KIP-951.
 // - errors: each partition has its own and does not affect the others. Order of the checks: kafka.server.KafkaApis.handleProduceRequest →
 //   ProduceRequest.validateRecords → ReplicaManager.appendRecords → UnifiedLog
-// - order: the requests of one connection append in order, although their answers wait together. All appends happen before the handler
-//   first yields, and once a request waits for other brokers, later ones wait behind it
-// - acks=0: there is no answer; an error closes the connection
-// - acks=1: waits for the leader's ackable offset (flushed by default)
-// - acks=all: waits for the high watermark. If the lease ends meanwhile, the batch of an idempotent producer waits for at most two seconds
-//   until it is renewed or lost: after an error the producer may store it again under another epoch. Other batches fail at once
+// - order: the requests of one connection append in order, but wait for their acknowledgements concurrently. All appends happen before the
+//   handler first yields, and once a request waits for other brokers, later ones wait behind it
+// - acks=0: there is no response; an error closes the connection
+// - acks=1: waits until the leader has flushed the batch (or only written it, if flush.messages is above 1)
+// - acks=all: waits for the high watermark. If the leader's lease expires meanwhile, an idempotent batch waits up to two seconds for a
+//   renewal, because an error could make the producer duplicate it under a new epoch. Other batches fail at once
 // - transactions: the coordinator is asked before the first batch of a transaction is appended (src/broker/transactions/verification.ts).
 //   Without a coordinator, transactional batches fail with TRANSACTIONAL_ID_AUTHORIZATION_FAILED, which every client reports at once and
 //   does not retry
-// - disk budgets: a request waits while space is being freed. If none can be, batches get KAFKA_STORAGE_ERROR (../disk-budget/grants.ts)
-// - `ottla restore` writes batches at their own offsets (src/protocol/stored/restored-batches.ts)
+// - disk budgets: a request waits while space is being freed. If no space can be freed, batches get KAFKA_STORAGE_ERROR
+//   (../disk-budget/grants.ts)
+// - `ottla restore` writes batches at their original offsets (src/protocol/stored/restored-batches.ts)
 // We differ from Kafka: `timeoutMs` limits the wait for other replicas only. The wait for our own disk has no limit (when the disk fails,
 // the node stops). So a timeout of 0 does not fail every acks=all request on a topic with one replica.
 
@@ -75,20 +76,23 @@ interface Appended {
   readonly batch: Buffer
   readonly replica: LocalReplica
   readonly answer: PartitionAnswer
-  /** The batch is acknowledged when the ackable offset (acks=1) or the high watermark (acks=all) reaches this. */
+  /** The batch is acknowledged when the leader's `ackableOffset` (acks=1) or the high watermark (acks=all) reaches this offset. */
   readonly requiredOffset: number
 }
 
-/** Bytes that the batches of one request may unpack to, beyond a multiple of their size. The last batch may exceed it. */
+/**
+ * Guards against compression bombs: a request's batches may decompress to a multiple of their size plus this many bytes. The last batch may
+ * exceed the limit.
+ */
 const UNPACKED_PER_REQUEST_BYTES = 8 * 1024 * 1024
-/** For this long after a change of leader, clients may still send to the former one: they renew their metadata every five minutes. */
+/** How long after a leader change clients may still send to the old leader. They refresh their metadata every five minutes. */
 const TAKEOVER_MS = 300_000
 const NO_RECORD_ERRORS: PartitionAnswer['recordErrors'] = []
 /** Errors of a batch as a whole. Kafka sends no log start offset with them. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([CORRUPT_MESSAGE, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, KAFKA_STORAGE_ERROR])
 
 export const produce = handler(Produce, {
-  // The log retains the lease on the batches that it keeps. Everything else is copied when the request is decoded.
+  // The log retains the request buffer for the batches that it keeps. All other fields are copied during decoding.
   keepsNothing: true,
   answer(broker, request, context) {
     if (context.clientId !== RESTORE_CLIENT_ID && isTransactional(request) && !mayWriteTransaction(broker, request, context))
@@ -111,8 +115,8 @@ function mayWriteTransaction({ transactions }: Broker, { transactionalId }: Requ
 }
 
 /**
- * Before the first batch of a transaction in a partition the transaction coordinator is asked, and a disk budget may have to
- * free space. Later requests of the connection wait behind this one.
+ * Appends the batches, after waiting for two things if needed: the coordinator's verification of a partition that is new to a transaction,
+ * and free space in a disk budget. Later requests of the connection queue behind a waiting request.
  */
 function verifyAndAppend(broker: Broker, request: AdmittedProduce, context: RequestContext): LaterAnswer {
   const { session } = context
@@ -127,7 +131,7 @@ function verifyAndAppend(broker: Broker, request: AdmittedProduce, context: Requ
         : await verifyAll(broker, broker.transactions!, { transactionalId, version: context.version, batches })
     const dueMs = broker.env.clock.now() + TIME.spaceInBudget.size
     while (needsSpace(broker, request)) await broker.grants.changed(dueMs)
-    // The object keeps `await` from waiting for the acknowledgement.
+    // Wrap the result in an object, so that `turn` resolves after the append and does not wait for the acknowledgement.
     const answered: { readonly answer: LaterAnswer } = { answer: appendAll(broker, request, context, verified) }
     for (const [replica, { verification }] of verified) replica.endVerification(verification)
     return answered
@@ -161,7 +165,7 @@ const NOTHING_VERIFIED: ReadonlyMap<LocalReplica, Verified> = new Map()
 /** The batches that begin a transaction in their partition. Batches that are refused anyway, or stored already, are left out. */
 function firstBatches(broker: Broker, { transactionalId, acks, targets }: AdmittedProduce, context: RequestContext): FirstBatch[] {
   const found: FirstBatch[] = []
-  // Restored batches belong to no transaction of this cluster, and their sender's right to the transactional id was not checked.
+  // Skip batches from `ottla restore`: they belong to no transaction of this cluster, and their transactional id was not authorized.
   if (transactionalId === null || context.clientId === RESTORE_CLIENT_ID) return found
   for (const target of targets) {
     const topic = topicOf(broker, target)
@@ -179,12 +183,12 @@ function beginsTransaction({ log: { producers } }: LocalReplica, b: Buffer): boo
   if (!batch.isTransactional(b, 0) || batch.isControl(b, 0)) return false
   const it = readProducerBatch(b, 0)
   if (it?.type !== 'data' || producers.hasOpenTransaction(it.producerId, it.producerEpoch)) return false
-  // For a batch of an old epoch, and for a retry, the log has the answer without the coordinator.
+  // A batch with a stale epoch, or a duplicate, needs no verification: the log rejects or deduplicates it by itself.
   const producer = producers.producers.get(it.producerId)
   return (producer === undefined || it.producerEpoch >= producer.epoch) && producers.findDuplicate(it) === undefined
 }
 
-/** @param verified  answers of the transaction coordinator */
+/** @param verified  the transaction coordinator's verification result for each partition */
 function appendAll(
   broker: Broker,
   request: AdmittedProduce,
@@ -265,7 +269,7 @@ interface OnePartition {
   readonly verified: ReadonlyMap<LocalReplica, Verified>
 }
 
-/** @returns NONE when the batch is in the log; else its error code, or the batches that must come before it */
+/** @returns NONE if the batch is in the log. Otherwise an error code, or the earlier batches that the producer must resend first */
 function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
   const { topic, acks, index, answer, context } = one
   if (topic === undefined) return one.byId ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION
@@ -305,7 +309,7 @@ function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
   return NONE
 }
 
-/** See src/protocol/stored/restored-batches.ts. */
+/** Appends batches from `ottla restore` at their original offsets (src/protocol/stored/restored-batches.ts). */
 function appendRestored(
   broker: Broker,
   topic: TopicImage,
@@ -324,14 +328,14 @@ function appendRestored(
   return NONE
 }
 
-/** Whether the batch is of an idempotent producer of which the log would take any sequence. */
+/** Whether the batch is idempotent and the log has no sequence to check it against, so that it would accept any sequence. */
 function wouldBeFirst({ log }: LocalReplica, b: Buffer): boolean {
   const producerId = batch.producerId(b, 0)
   return producerId >= 0 && log.producers.takesAnySequence(producerId, batch.producerEpoch(b, 0))
 }
 
 function missingBeforeFirst(broker: Broker, replica: LocalReplica, one: OnePartition, place: BatchPlace): RefusedBatches | undefined {
-  // Without an answer the producer would not send the batch again.
+  // With acks=0 the producer never retries, so its batch must not be refused as a precaution.
   const takenOver = one.acks !== 0 && isTakenOver(broker, replica)
   return refusedAsFirst(one.context.session, { ...place, leaderEpoch: replica.leaderEpoch, isTakenOver: takenOver })
 }
@@ -349,8 +353,8 @@ function isTakenOver({ env, image }: Broker, { leader }: LocalReplica): boolean 
 }
 
 /**
- * Why the batch cannot begin a transaction; NONE: it can. Without a valid answer the coordinator does not know of this transaction, or has
- * ended it.
+ * Returns NONE if the batch may begin a transaction in its partition. Returns an error if the coordinator has not verified the transaction,
+ * or the transaction has ended since.
  */
 function unverifiedError(verified: Verified | undefined): number {
   if (verified === undefined) return INVALID_TXN_STATE
@@ -404,7 +408,7 @@ function acknowledged(
         else if (acks === -1 && replica.leader!.highWatermark < requiredOffset) fail(answer, REQUEST_TIMED_OUT)
         else if (acks === -1 && !replica.hasMinIsr) fail(answer, NOT_ENOUGH_REPLICAS_AFTER_APPEND)
         if (errorCode === NOT_LEADER_OR_FOLLOWER) nameLeader(answer, topic, leadersElsewhere)
-        // A full disk or a new leader may discard the batch. Then later batches leave a gap.
+        // The batch may be truncated after a full disk or a leader change. Remember the error, since later batches would then leave a gap.
         const { index, errorCode: answered = NONE } = answer
         if (isRetriable(answered)) noteRefusal(session, { topic: topicKey, index, b, errorCode: answered })
       },
@@ -429,13 +433,13 @@ function acknowledged(
     appended.forEach(({ replica, requiredOffset }, slot) => {
       const waits = acks === -1 ? replica.highWatermarkWaits : replica.ackableWaits
       waits.add(requiredOffset, pending, slot)
-      // A batch that is sent again may arrive after the end of the lease.
+      // A retry of a stored batch can get here after the lease has expired, so it has missed the `leaseEnded` notification.
       if (acks === -1 && replica.isLeaseOver) pending.leaseEnded(slot)
     })
   })
 }
 
-/** Fails the batches that only other replicas still lack. A batch that our own disk still lacks is decided when it is flushed. */
+/** Times out the batches that wait only for followers. A batch that still waits for the local flush gets its result after the flush. */
 function timeOut(pending: PendingProduce, appended: readonly Appended[]): void {
   appended.forEach(({ replica, requiredOffset }, slot) => {
     if (!pending.isOpen(slot)) return

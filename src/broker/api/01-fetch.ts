@@ -2,19 +2,19 @@
 // KIP-227, KIP-320, KIP-392, KIP-516, KIP-595, KIP-951.
 // - order: partitions are read in the order of the request (or of the session), each up to min(its maxBytes, the rest of the request's
 //   maxBytes)
-// - batches: whole ones only. The batch that holds the fetch offset may begin before it. The first batch of an answer comes even if it
+// - batches: whole ones only. The batch that holds the fetch offset may begin before it. The first batch of a response comes even if it
 //   exceeds every limit
-// - answered at once: when nothing can arrive, enough bytes are there, or a partition has an error or diverges
-// - otherwise parked until minBytes are there, a partition changes its leader or log, or maxWaitMs has passed; then everything is read
-//   again
-// - remote records (KIP-405): the request does not wait for them if it has others. Else it waits, at least for remote.fetch.max.wait.ms,
-//   and is answered without them if they take longer. While the store is away their partition gets KAFKA_STORAGE_ERROR
+// - the response is immediate if there is nothing to wait for, minBytes are available, or a partition has an error or diverges
+// - otherwise the request is parked (as in Kafka's purgatory) until minBytes are available, a partition changes its leader or log, or
+//   maxWaitMs has passed; then everything is read again
+// - remote records (KIP-405): the request does not wait for them if it has other records to return. Otherwise it waits for maxWaitMs or
+//   remote.fetch.max.wait.ms, whichever is longer. While the object store is unreachable, their partition gets KAFKA_STORAGE_ERROR
 // - aborted transactions: their records are sent, with a list that tells consumers with read_committed what to leave out
 // - `records` is empty, never null; `abortedTransactions` is null for read_uncommitted and for errors of a partition, and [] for errors of
 //   a topic
 // - from version 11 on consumers may read from a follower, up to the high watermark it knows; a leader sends them there
 //   (src/broker/fetch/read-replica.ts)
-// - OFFSET_OUT_OF_RANGE and a diverging epoch need a proof that this broker still leads (src/broker/leadership-proof.ts)
+// - OFFSET_OUT_OF_RANGE and a diverging epoch are sent only after this broker has confirmed its leadership (src/broker/leadership-proof.ts)
 // We differ from Kafka: an error of one topic ends the wait for the others, too. Followers have a listener of their own
 // (src/replication/leader/follower-fetches.ts): a replica id on a client listener closes the connection.
 
@@ -49,7 +49,7 @@ import { CloseConnection, handler, type RequestContext } from '../handler.ts'
 
 /** From this version on consumers name their rack, and may read from followers. */
 const FIRST_VERSION_OF_RACKS = 11
-/** The field exists before, but only for followers. KIP-951 */
+/** The first Fetch version that returns `currentLeader` to consumers (KIP-951). Earlier versions use the field only for followers. */
 const FIRST_VERSION_OF_LEADERS = 16
 
 type Request = RequestOf<typeof Fetch>
@@ -152,7 +152,7 @@ function hasAborted(errorCode: number, isolationLevel: number): boolean {
   return errorCode === UNKNOWN_TOPIC_ID || errorCode === UNKNOWN_TOPIC_OR_PARTITION || errorCode === TOPIC_AUTHORIZATION_FAILED
 }
 
-/** The answer for a partition when the whole request failed. */
+/** The response for a partition when the whole request failed. */
 function refused({ partition: partitionIndex }: RequestedPartition, errorCode: number): PartitionAnswer {
   return { partitionIndex, errorCode, highWatermark: -1, abortedTransactions: [], records: [] }
 }

@@ -1,15 +1,16 @@
 // ListOffsets: where a partition begins and ends, and the first record at or after a time. KIP-79, KIP-734, KIP-405, KIP-1023.
 // - read_committed: only offsets below the last stable offset are found, and latest is that offset. KIP-98
 // - timestamps below zero have a meaning of their own: -1 latest (the high watermark), -2 earliest, -3 (v7) the record with the largest
-//   timestamp, -4 (v8) earliest on local disk, -5 (v9) latest tiered, -6 (v11) earliest not tiered yet. All but -3 answer timestamp -1
-// - replica id -2, for tools: a follower answers too, and latest is the end of this broker's own log. Other ids count as a consumer's.
-//   Without a leader, latest comes with the epoch of the last record: an unclean election compares these two
+//   timestamp, -4 (v8) earliest on local disk, -5 (v9) latest tiered, -6 (v11) earliest not tiered yet. All but -3 return timestamp -1
+// - replica id -2, for tools: a follower responds too, and latest is the end of this broker's own log. Other ids count as a consumer's.
+//   Without a leader, latest comes with the epoch of the last record: tools compare replicas by this epoch and offset before an unclean
+//   election
 // - a search by time that waits too long for remote records: REQUEST_TIMED_OUT. KIP-1075
 // - nothing found: offset -1 without an error
 // - just after an election the high watermark may be lower than an earlier leader acknowledged: OFFSET_NOT_AVAILABLE (below v5:
 //   LEADER_NOT_AVAILABLE)
-// - a leader that may have been replaced names neither the end of the log nor "nothing found": NOT_LEADER_OR_FOLLOWER. Some clients
-//   compare their position with the end, and give it up if it lies beyond (src/broker/leadership-proof.ts)
+// - a leader that may have been replaced returns NOT_LEADER_OR_FOLLOWER in place of the latest offset or "nothing found". Some clients
+//   reset their position if it is beyond the latest offset (src/broker/leadership-proof.ts)
 
 import { within } from '../../env/env.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
@@ -40,15 +41,15 @@ type Question = RequestOf<typeof ListOffsets>['topics'][number]['partitions'][nu
 
 interface Asked {
   readonly version: number
-  /** True if the client asks as a reader with `read_committed`. */
+  /** True if the isolation level is `read_committed`. */
   readonly isCommitted: boolean
-  /** True if the client asks for the offsets of this broker's copy, which need not be the leader. */
+  /** True if the client wants the offsets of this broker's replica, even if it is a follower (replica id -2). */
   readonly isOfCopy: boolean
-  /** For all searches among remote records together; 0: the broker's limit applies. */
+  /** Total timeout for the request's searches in remote storage. 0 means remote.list.offsets.request.timeout.ms. */
   readonly timeoutMs: number
   readonly proof: LeadershipProof
   readonly acceptsOldEnd: boolean
-  /** The end of that time, by the monotonic clock. The first such search sets it. */
+  /** The deadline for searches in remote storage, on the monotonic clock. Set when the first search starts. */
   dueMs?: number
 }
 
@@ -120,7 +121,7 @@ export const listOffsets = handler(ListOffsets, {
   }),
 })
 
-/** @returns the error code when there is no answer */
+/** Looks up the requested offset in one partition. A plain number as the result is an error code. */
 function lookUp(
   broker: Broker,
   name: string,
@@ -189,7 +190,7 @@ function answerTo(
     case EARLIEST_PENDING_UPLOAD:
       return log.config.tiering === undefined ? NOT_FOUND : at(log, log.tiers.copiedOffset)
     default: {
-      // Decided before the search, because the log is searched only up to the end offset of this moment.
+      // Check now whether the high watermark is up to date. It may advance during the search, which stops at the current `endOffset`.
       const isComplete = knowsLatest(replica.leader!)
       return search(log, timestamp, endOffset).then(async found => {
         if (found !== undefined || !isComplete) return found ?? unavailable
@@ -209,7 +210,7 @@ async function search(log: PartitionLog, timestamp: number, endOffset: number): 
   }
 }
 
-/** Partitions that the request names more than once. Each of them is answered once, with an error. */
+/** Returns the partitions that appear more than once in the request. Each gets a single error entry in the response. */
 async function duplicatesIn(topics: RequestOf<typeof ListOffsets>['topics'], slices: Slices): Promise<Set<string>> {
   const seen = new Set<string>()
   const duplicates = new Set<string>()

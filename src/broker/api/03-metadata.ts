@@ -1,14 +1,14 @@
 // Metadata: the brokers, the topics, and the leader of each partition. KIP-4, KIP-430, KIP-516, KIP-700.
 // - topics null: all (v0: an empty list means all; later: none). Topics that the client may not describe are left out
-// - topics by id: from v12 on. If a name stands beside an id, the id counts
+// - topics by id: from v12 on. If both a name and an id are given, the id wins
 // - unknown topics: created if the client and auto.create.topics.enable allow it, otherwise UNKNOWN_TOPIC_OR_PARTITION
-// - brokers: with the endpoint of the listener that the client uses. Those that were just fenced are among them (../departures/)
+// - brokers: with the endpoint of the listener that the client uses. Recently fenced brokers are included (../departures/)
 // - controllerId: this broker, because every broker accepts requests for the controller
 // We differ from Kafka:
-// - a name that collides with another one (a_b, a.b) is answered INVALID_TOPIC_EXCEPTION, not UNKNOWN_TOPIC_OR_PARTITION for ever
+// - a name that collides with another one (a_b, a.b) gets INVALID_TOPIC_EXCEPTION, not UNKNOWN_TOPIC_OR_PARTITION for ever
 // - if all brokers are fenced, as when the last one stops, this broker lists itself. Kafka lists none
 // - this request never creates internal topics
-// - the answer contains the topics that it created (src/broker/maintenance/topic-creation.ts)
+// - the response contains the topics that it created (src/broker/maintenance/topic-creation.ts)
 
 import { isQuick } from '../../config/config.ts'
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
@@ -57,18 +57,21 @@ export const metadata = handler(Metadata, {
   }),
 })
 
-/** Our own client, in all its releases, gives up a silent broker as soon as the others do not list it. So it gets live brokers only. */
+/**
+ * Returns the brokers to list in Metadata, including recently fenced brokers. Ottla's own client gets only live brokers, because it uses
+ * this list to abandon an unresponsive broker quickly.
+ */
 function brokersFor(broker: Broker, { session, connection: { listenerName } }: RequestContext): readonly BrokerEndpoint[] {
   const unfenced = broker.liveEndpoints(listenerName)
   // librdkafka forgets each broker that is not listed. After an empty list, it may never connect again.
   const live = unfenced.length > 0 ? unfenced : broker.endpointsOf([broker.nodeId], listenerName)
   if (session.software?.name === CLIENT_SOFTWARE.clientSoftwareName || !isQuick(broker.startConfig)) return live
-  // They come last, for clients that try the first broker of the list.
+  // List fenced brokers last, because some clients try the first broker of the list.
   const fenced = broker.endpointsOf(broker.departures.justFenced(), listenerName)
   return [...live, ...fenced.filter(({ nodeId }) => nodeId !== live[0]?.nodeId)]
 }
 
-/** A topic that is created or deleted meanwhile may be in the answer or not. */
+/** Describes the requested topics. This yields to other requests, so a topic that is created or deleted meanwhile may or may not appear. */
 async function topicsFor(broker: Broker, request: Request, context: RequestContext): Promise<TopicAnswer[]> {
   const { slices } = context
   const answers: TopicAnswer[] = []
@@ -82,7 +85,7 @@ async function topicsFor(broker: Broker, request: Request, context: RequestConte
   }
   const seen = new Set<string>()
   const createsTopics = request.allowAutoTopicCreation && broker.config['auto.create.topics.enable']
-  /** Names of topics to create, with their positions in the answer. */
+  /** Names of topics to create, with their positions in the response. */
   const missing = new Map<string, number>()
   for (const { name, topicId } of request.topics) {
     if (slices.isOver()) await slices.next()
@@ -97,7 +100,7 @@ async function topicsFor(broker: Broker, request: Request, context: RequestConte
     if (byId && topic === undefined) {
       answers.push({ errorCode: UNKNOWN_TOPIC_ID, name: null, topicId, partitions: [] })
     } else if (!context.may('DESCRIBE', 'TOPIC', topic?.name ?? name!)) {
-      // The answer must not tell whether the topic exists, nor the name that belongs to an id.
+      // The response must not tell whether the topic exists, nor the name that belongs to an id.
       answers.push({ errorCode: TOPIC_AUTHORIZATION_FAILED, name: byId ? null : name, topicId: byId ? topicId : ZERO_UUID, partitions: [] })
     } else if (topic !== undefined) {
       if (slices.isOver(topic.partitions.length)) await slices.next()
@@ -151,8 +154,8 @@ function describeTopic(broker: Broker, topic: TopicImage, request: Request, cont
 }
 
 /**
- * Clients before version 6 do not know LISTENER_NOT_FOUND. Those of version 0 do not know offline replicas either, and some look up each
- * replica among the brokers of the answer, so these are left out.
+ * Adapts a partition to old Metadata versions. Before v6, clients do not know LISTENER_NOT_FOUND. For v0, offline replicas are also
+ * removed, because some clients expect to find every replica in the broker list.
  */
 function forVersion(view: PartitionView, version: number): PartitionView {
   if (version >= 6) return view

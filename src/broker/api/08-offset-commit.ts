@@ -3,7 +3,7 @@
 // - a group that does not exist, or is empty, takes commits without a generation ("simple" consumers, the admin client)
 // - unknown or forbidden topics, unknown partitions and too long metadata are errors of single partitions; all other errors concern the
 //   whole commit
-// - the answer waits until the commit is on disk
+// - the response waits until the commit is on disk
 
 import { type CommitAnswer, refusedCommit, refusedIds } from '../../coordinators/group/commits.ts'
 import { allExist, joinTopics, nameTopics, splitByExistence } from '../../coordinators/group/existing-partitions.ts'

@@ -3,12 +3,12 @@
 // - topics null (v2+): all committed offsets, of the topics that the client may describe
 // - commits for a deleted topic are never returned, even if a full disk or too few replicas have kept the broker from deleting them
 // - requireStable: a partition with an offset in an open transaction gets UNSTABLE_OFFSET_COMMIT, and clients ask again
-// - requireStable also waits for commits under way. If that takes too long, the answer is UNSTABLE_OFFSET_COMMIT
-// - a successor may have newer offsets, so every request waits for the lease and for a proof (src/broker/leadership-proof.ts)
+// - requireStable also waits for commits in flight. If that takes too long, the response is UNSTABLE_OFFSET_COMMIT
+// - a new coordinator may have newer offsets, so every request first confirms this broker's leadership (src/broker/leadership-proof.ts)
 // - v9: a member of a group with the consumer protocol is refused if its epoch is old (KIP-848)
-// - v10: topics stand for their ids
+// - v10: topics are identified by id
 // We differ from Kafka: the error of a group is repeated at each requested partition (Kafka does so only below v2, which has no other field
-// for it). librdkafka ignores partitions that are missing in the answer: its consumer would never ask again and read nothing. With
+// for it). librdkafka ignores partitions that are missing in the response: its consumer would never ask again and read nothing. With
 // requireStable the partitions get UNSTABLE_OFFSET_COMMIT; then librdkafka asks again, and finds the new coordinator by the error of the
 // group.
 
@@ -50,7 +50,7 @@ interface GroupQuestion {
   readonly memberEpoch?: number
 }
 
-/** Partitions that are looked up at once. */
+/** Number of partitions that are looked up without yielding to other requests. */
 const PART = 256
 const FIRST_VERSION_OF_GROUPS = 8
 const FIRST_VERSION_WITH_IDS = 10
@@ -105,7 +105,7 @@ async function answerOne(broker: Broker, question: GroupQuestion, requireStable:
     const errorCode = await broker.groups.readStable(groupId, { read: () => NONE, refused: code => code })
     if (errorCode !== NONE) return refused(question, requireStable ? errorCode : NOT_COORDINATOR, requireStable)
   }
-  // Each part checks again that this broker still coordinates the group. Otherwise offsets would seem to be missing.
+  // Every read checks again that this broker is the coordinator. After a coordinator change, offsets would otherwise look uncommitted.
   const read = <T>(part: (shard: Shard) => T) => broker.groups.read<T | number>(groupId, { read: part, refused: code => code })
   const stale = read(shard => shard.assigned.judgeFetch(groupId, question.memberId ?? null, question.memberEpoch ?? -1))
   if (stale !== NONE) return refused(question, stale, requireStable)
@@ -148,7 +148,7 @@ function refused({ groupId, topics }: GroupQuestion, errorCode: number, requireS
       topicId,
       partitions: partitionIndexes.map(index => committedAt(index, undefined, errorOfPartition)),
     })),
-    // A request for all offsets names no partitions, so the error can only stand at the group.
+    // A request for all offsets lists no partitions, so the error must be reported at the group level.
     errorCode: !isOfPartitions ? errorCode : topics === null ? NOT_COORDINATOR : NONE,
   }
 }

@@ -34,7 +34,7 @@ const SHARE = 2
 const NO_TRANSACTIONS = 'The cluster does not allow transactions yet. When all nodes run this release: ottla cluster upgrade --execute'
 const FIRST_VERSION_OF_KEYS = 4
 const FIRST_VERSION_OF_SHARE = 6
-/** `group:topic id:partition` */
+/** The coordinator key of a share partition: `groupId:topicId:partition`. */
 const SHARE_KEY = /^.+:[A-Za-z0-9_-]{22}:\d+$/s
 
 export const findCoordinator = handler(FindCoordinator, {
@@ -58,7 +58,7 @@ function keysOf(request: Request, { version }: RequestContext): readonly string[
   return version >= FIRST_VERSION_OF_KEYS ? request.coordinatorKeys : [request.key]
 }
 
-/** The topic in which the state of such keys is kept. */
+/** Returns the internal topic that holds the coordinator state for this key type. */
 function topicOf({ transactions, shares }: Broker, keyType: number): string | undefined {
   if (keyType === GROUP) return OFFSETS_TOPIC
   if (keyType === SHARE) return shares && SHARE_TOPIC

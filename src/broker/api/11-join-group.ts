@@ -1,5 +1,5 @@
 // JoinGroup: a member joins a classic group, or joins again for a rebalance. KIP-62, KIP-394 (a member id first), KIP-345 (static members),
-// KIP-814. The answer waits until the group is complete, at most for the longest rebalance timeout of its members. As in Kafka, other
+// KIP-814. The response waits until the group is complete, at most for the longest rebalance timeout of its members. As in Kafka, other
 // requests of the connection wait meanwhile; clients keep a separate connection for their coordinator.
 
 import { newMemberId } from '../../coordinators/group/classic/classic-group.ts'
@@ -42,7 +42,7 @@ export const joinGroup = handler(JoinGroup, {
   failed: (_body, { errorCode }, { version }) => refused(version, errorCode),
 })
 
-/** In the notation of Java's `UUID.toString`. */
+/** Formats random bytes as a UUID, like Java's `UUID.toString`. */
 function freshUuid(bytes: Uint8Array): string {
   return uuidToBytes(uuidFromBytes(bytes))
     .toString('hex')

@@ -1,8 +1,7 @@
-// Heartbeat: a member of a classic group says that it is alive, and learns whether the group rebalances.
-// While the group is still read from the log, every heartbeat succeeds, as in Kafka. A client that is no member learns it from the next
-// one.
-// We differ from Kafka: a broker that is cut off from the controller answers NOT_COORDINATOR, because another broker may have given the
-// partitions to other members. The heartbeat counts all the same: if there is no other coordinator, no member is removed.
+// Heartbeat: a member of a classic group says that it is alive, and learns whether the group is rebalancing.
+// While the coordinator is loading, every heartbeat succeeds, as in Kafka. An unknown member gets its error after the load.
+// We differ from Kafka: a broker that is cut off from the controller returns NOT_COORDINATOR, because a new coordinator may have reassigned
+// the partitions. The heartbeat still renews the member's session, so no member is removed if this broker stays coordinator.
 import { Heartbeat } from '../../protocol/api/12-heartbeat.ts'
 import { COORDINATOR_LOAD_IN_PROGRESS, GROUP_AUTHORIZATION_FAILED, INVALID_GROUP_ID, NONE } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema.ts'

@@ -1,4 +1,4 @@
-// ListGroups: the groups that this broker coordinates, filtered by state (KIP-518) and type (KIP-848): `classic` or `consumer`.
+// ListGroups: the groups that this broker coordinates, filtered by state (KIP-518) and type (KIP-848).
 // Filters ignore case, and unknown states or types match nothing. A client that may not describe the cluster sees only the groups that it
 // may describe.
 import { ListGroups } from '../../protocol/api/16-list-groups.ts'

@@ -1,7 +1,7 @@
 // SaslHandshake: the client names the mechanism by which it logs in. KIP-43, KIP-152.
 // - a mechanism that is not enabled is UNSUPPORTED_SASL_MECHANISM with the enabled ones, and the connection ends
 // - after version 0, tokens follow without headers (src/broker/logins.ts)
-// - at a listener without logins: ILLEGAL_SASL_STATE. Such a client can never succeed, so a warning is logged
+// - on a listener without SASL: ILLEGAL_SASL_STATE. Such a client can never succeed, so a warning is logged
 import { SaslHandshake } from '../../protocol/api/17-sasl-handshake.ts'
 import { ILLEGAL_SASL_STATE, NONE } from '../../protocol/errors.ts'
 import type { Login } from '../../security/sasl/login.ts'

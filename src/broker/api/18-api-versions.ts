@@ -1,10 +1,10 @@
 // ApiVersions: the APIs and versions that this broker serves. KIP-35, KIP-511, KIP-584, KIP-1242.
-// - an unknown version is answered in v0 with UNSUPPORTED_VERSION, so that a newer client learns which version to use. The dispatcher does
+// - an unknown version gets a v0 response with UNSUPPORTED_VERSION, so that a newer client learns which version to use. The dispatcher does
 //   this, because the body cannot be parsed
 // - the response header is always v0 (src/protocol/message.ts)
 // - supported features with minimum 0 are left out below v4: older Java clients cannot parse them (KAFKA-17011)
-// - v5: a client can name the cluster and the broker that it means, always both. If its connection has reached another one, the answer is
-//   REBOOTSTRAP_REQUIRED. A client that still has to log in is not checked, as in Kafka
+// - v5: a client can name the cluster and the broker that it expects (both or neither). If its connection has reached another one, the
+//   response is REBOOTSTRAP_REQUIRED. A client that still has to log in is not checked, as in Kafka
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { INVALID_REQUEST, NONE, REBOOTSTRAP_REQUIRED, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
@@ -52,7 +52,7 @@ export function describeApis(
   }
 }
 
-/** The answer to a version that is not served. It is sent as v0. */
+/** The response to a version that is not served. It is sent as v0. */
 export function unsupportedApiVersions(): ResponseOf<typeof ApiVersions> {
   return { errorCode: UNSUPPORTED_VERSION, apiKeys: ADVERTISED.filter(({ apiKey }) => apiKey === ApiVersions.key) }
 }

@@ -1,6 +1,7 @@
-// CreateTopics: each topic succeeds or fails alone; src/metadata/decide/topics.ts decides. KIP-4, KIP-464, KIP-525, KIP-516.
-// We differ from Kafka: the answer waits (within the request's timeout) until the new leaders serve, so a client can produce at once. If
-// they take longer, the topic exists all the same and the answer is a success.
+// CreateTopics: each topic succeeds or fails independently; The controller's logic is in src/metadata/decide/topics.ts. KIP-4, KIP-464,
+// KIP-525, KIP-516.
+// We differ from Kafka: the response waits (within the request's timeout) until the new leaders serve, so a client can produce at once. If
+// they take longer, the topic still exists and the response is a success.
 
 import { duplicatesOf } from '../../metadata/decide/decision.ts'
 import { MAX_NEW_PARTITIONS } from '../../metadata/image/assignments.ts'
@@ -18,7 +19,7 @@ type TopicAnswer = ResponseOf<typeof CreateTopics>['topics'][number]
 
 /** Older clients do not know THROTTLING_QUOTA_EXCEEDED. KIP-599. */
 const FIRST_VERSION_WITH_QUOTAS = 6
-/** Each node applies a decision in one turn of its event loop. This many partitions take it about 25 ms of CPU time. */
+/** Large requests go to the controller in chunks of this many partitions. Applying one chunk blocks each node for about 25 ms. */
 const PARTITIONS_PER_DECISION = 1000
 
 export const createTopics = handler(CreateTopics, {
@@ -55,11 +56,11 @@ async function createInSlices(broker: Broker, request: Request): Promise<TopicAn
   return results
 }
 
-/** A topic is never split: a producer that saw only some of its partitions would send keys to the wrong ones. */
+/** Splits the request's topics into chunks. A topic is never split: a producer that saw only some partitions would misroute keys. */
 function slicesOf({ topics, validateOnly }: Request, partitionsOf: ReturnType<typeof topicPartitions>): Request['topics'][] {
   const counts = topics.map(topic => Math.max(0, partitionsOf(topic)))
   const isTooLarge = counts.reduce((sum, count) => sum + count, 0) > MAX_NEW_PARTITIONS
-  // The controller finds these errors only in the whole request.
+  // Do not split these requests: the controller must see all topics to detect duplicates or too many partitions.
   if (validateOnly || isTooLarge || duplicatesOf(topics.map(({ name }) => name)).size > 0) return [topics]
   const slices: Request['topics'][] = []
   let freeCount = -1
@@ -91,9 +92,7 @@ function forClient(topic: TopicAnswer, context: RequestContext): TopicAnswer {
   return { name, topicId, errorCode, errorMessage, topicConfigErrorCode: TOPIC_AUTHORIZATION_FAILED }
 }
 
-/**
- * Refuses each topic once, as the controller would. The controller is not asked: a request of this size would keep it busy for too long.
- */
+/** Rejects every topic of an oversized request with the controller's error. Forwarding the request would block the controller too long. */
 async function refuseAll(topics: Request['topics'], slices: Slices): Promise<TopicAnswer[]> {
   const errorMessage = 'Excessively large number of partitions per request.'
   const seen = new Set<string>()

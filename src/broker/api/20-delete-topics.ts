@@ -1,4 +1,4 @@
-// DeleteTopics: by name, and from v6 on also by id; src/metadata/decide/topics.ts decides. KIP-516.
+// DeleteTopics: by name, and from v6 on also by id; The controller's logic is in src/metadata/decide/topics.ts. KIP-516.
 // - the data is renamed at once and removed after file.delete.delay.ms
 // - TOPIC_DELETION_DISABLED is sent as INVALID_REQUEST below v3, because these clients do not know it
 // - a client that may not describe a topic does not learn its name, nor whether it exists
@@ -51,7 +51,10 @@ export const deleteTopics = adminHandler(DeleteTopics, {
   }),
 })
 
-/** A topic that this broker does not know is refused here too: the controller may know it already. */
+/**
+ * Returns the ACL check for topics to delete. An unknown topic id is refused here: it cannot be authorized, and the controller might know
+ * the topic and delete it.
+ */
 function refusalOf({ config, image }: AdminNode, context: RequestContext): (target: Target) => TopicAnswer | undefined {
   if (context.maySilently('DELETE', 'CLUSTER')) return () => undefined
   return ({ name, topicId }) => {

@@ -1,9 +1,9 @@
 // DeleteRecords: moves the log start offset forward. KIP-107, kafka.server.ReplicaManager.deleteRecordsOnLocalLog.
 // - offset -1: up to the high watermark
 // - above the high watermark or below -1: OFFSET_OUT_OF_RANGE
-// - at or below the log start: changes nothing and answers the log start
+// - at or below the log start: changes nothing and returns the log start offset
 // - topics without the delete policy and internal topics: refused
-// - the answer waits until all live replicas have the new start on disk, or until the timeout
+// - the response waits until all live replicas have the new start on disk, or until the timeout
 // We differ from Kafka: segments that lie wholly below the new start are deleted at once, because the client wants the space. Kafka deletes
 // them in its next retention run, and then waits for file.delete.delay.ms.
 
@@ -87,7 +87,7 @@ async function deleteBefore(broker: Broker, name: string, o: { partition: number
   return moveStart(broker, replica, { offset, timeoutMs: o.timeoutMs })
 }
 
-/** Settles when the new log start is on disk everywhere, or after the timeout. */
+/** Advances the log start offset. Resolves when all live replicas have it on disk, or after the timeout. */
 async function moveStart(
   broker: Broker,
   replica: LocalReplica,

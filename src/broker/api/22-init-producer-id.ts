@@ -1,8 +1,8 @@
 // InitProducerId: the id and epoch of an idempotent or transactional producer. KIP-98, KIP-360.
 // - ids come from blocks that the metadata log has assigned to this broker (src/broker/producer-ids.ts)
 // - a producer that sends its former id also gets a new one, with epoch 0, as in Kafka
-// - with a transactional id, its coordinator answers, and fences the producer that had the id before (src/coordinators/transaction). A
-//   producer that goes on after an error sends its former id and epoch
+// - with a transactional id, the transaction coordinator handles the request, and fences the producer that had the id before
+//   (src/coordinators/transaction). A producer that recovers from an error sends its former id and epoch
 // - while the cluster allows no transactions: TRANSACTIONAL_ID_AUTHORIZATION_FAILED. The Java client and librdkafka both report this code
 //   at once; librdkafka retries others until init_transactions times out
 // - v6 is unstable. Two-phase commits (KIP-939) are refused, as by a Kafka that has them turned off

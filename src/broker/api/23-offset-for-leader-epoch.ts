@@ -2,7 +2,8 @@
 // exist. KIP-101, KIP-279, KIP-320.
 // - an unknown epoch between two known ones: the lower one, and the offset where the higher one begins
 // - an epoch above the latest one: epoch -1, offset -1
-// - a leader that may have been replaced gives neither that nor the end of its own epoch (src/broker/leadership-proof.ts)
+// - a leader that may have been replaced returns NOT_LEADER_OR_FOLLOWER for its current epoch and higher ones
+//   (src/broker/leadership-proof.ts)
 import { OffsetForLeaderEpoch } from '../../protocol/api/23-offset-for-leader-epoch.ts'
 import { NONE, NOT_LEADER_OR_FOLLOWER, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'

@@ -1,9 +1,9 @@
 // AddPartitionsToTxn: the partitions to which a producer is going to write in its transaction. KIP-98, KIP-890.
 // - if one partition of a transaction is refused, none is added: the others get OPERATION_NOT_ATTEMPTED
 // - versions 0-3: from clients, one transaction
-// - versions 4-5: from brokers, for producers that leave this to the leaders of the partitions. They may also ask whether a partition was
-//   added
-// - while the last transaction of the producer ends, the request waits for up to half a second, then it gets CONCURRENT_TRANSACTIONS
+// - versions 4-5: from brokers, on behalf of producers. A broker may also just verify that a partition was added
+// - while the producer's previous transaction is completing, the request waits for up to half a second, then it gets
+//   CONCURRENT_TRANSACTIONS
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
 import {
@@ -65,7 +65,7 @@ async function addForBroker(broker: Broker, request: Request): Promise<Response>
   return { errorCode: NONE, resultsByTransaction: [...refused, ...resultsByTransaction] }
 }
 
-/** The error of each partition. Undefined: none is refused. */
+/** Returns a function that gives each partition's error code, or undefined if all partitions may be added. */
 function refusalsOf({ image }: Broker, topics: Topics, mayWrite: (topic: string) => boolean): CodeOf | undefined {
   const codeOf: CodeOf = (topic, partition) => {
     if (!mayWrite(topic)) return TOPIC_AUTHORIZATION_FAILED

@@ -1,6 +1,7 @@
 // EndTxn: commits or aborts the transaction of a producer. KIP-98, KIP-890.
-// - the answer comes when the decision is durable; the markers are written after that
-// - from version 5 on each end raises the epoch of the producer, and the answer has the producer id and epoch for the next transaction
+// - the response comes when the decision is durable; the markers are written after that
+// - from version 5 on each commit or abort bumps the producer epoch, and the response has the producer id and epoch for the next
+//   transaction
 import { EndTxn } from '../../protocol/api/26-end-txn.ts'
 import { INVALID_REQUEST, TRANSACTIONAL_ID_AUTHORIZATION_FAILED } from '../../protocol/errors.ts'
 import { handler } from '../handler.ts'

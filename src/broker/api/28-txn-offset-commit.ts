@@ -38,14 +38,14 @@ export const txnOffsetCommit = handler(TxnOffsetCommit, {
     if (broker.transactions === undefined || !context.may('WRITE', 'TRANSACTIONAL_ID', request.transactionalId))
       return refused(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
     if (!context.may('READ', 'GROUP', request.groupId)) return refused(request, GROUP_AUTHORIZATION_FAILED, context)
-    // Topics may change during this wait, so they are checked afterwards. Their errors still go first, as in Kafka.
+    // Topics may change while the transaction is verified, so they are checked afterwards. Topic errors take precedence, as in Kafka.
     const errorCode = namesReadableTopic(broker, request, context) ? await whyNot(broker, request, context) : TOPIC_AUTHORIZATION_FAILED
     return (context.version < FIRST_VERSION_WITH_IDS ? commitByNames : commitByIds)(broker, request, context, errorCode)
   },
   failed: (request, { errorCode }, context) => refused(request, errorCode, context),
 })
 
-/** Without one, nothing is committed, and the group's partition must not join the transaction. */
+/** Whether the client may read any topic of the request. If not, the group's offsets partition must not be added to the transaction. */
 function namesReadableTopic({ image }: Broker, { topics }: Request, context: RequestContext): boolean {
   const named = context.version < FIRST_VERSION_WITH_IDS ? topics : nameTopics(image, topics).named
   return named.some(({ name }) => context.maySilently('READ', 'TOPIC', name))
@@ -57,7 +57,7 @@ async function commitByIds(broker: Broker, request: Request, context: RequestCon
   return { topics: [...topics, ...refusedIds(unknown)] }
 }
 
-/** @param errorCode  for the partitions that have no error of their own; NONE: they are committed */
+/** @param errorCode  the result of verifying the transaction. Unless it is NONE, all otherwise valid partitions get this error */
 async function commitByNames(broker: Broker, request: Request, context: RequestContext, errorCode: number): Promise<CommitAnswer> {
   const mayCommit = ({ name }: Request['topics'][number]) => context.may('READ', 'TOPIC', name)
   const { known, unknown } = splitByExistence(broker.image, request.topics.filter(mayCommit))
@@ -84,7 +84,7 @@ async function whyNot(broker: Broker, { transactionalId, groupId, producerId, pr
   const verifyOnly = context.version < FIRST_VERSION_THAT_ADDS
   const errors = await transactions!.addPartitions({ transactionalId, ...producer, verifyOnly, topics })
   const errorCode = errors.get(`${OFFSETS_TOPIC}:${partition}`) ?? NONE
-  // NOT_COORDINATOR would send the client away from the coordinator of its group.
+  // These errors concern the transaction coordinator. NOT_COORDINATOR would make the client look for a new group coordinator.
   if (errorCode === NOT_COORDINATOR || errorCode === UNKNOWN_TOPIC_OR_PARTITION) return COORDINATOR_NOT_AVAILABLE
   if (errorCode === PRODUCER_FENCED) return INVALID_PRODUCER_EPOCH
   if (errorCode === CONCURRENT_TRANSACTIONS && verifyOnly) return COORDINATOR_LOAD_IN_PROGRESS
@@ -111,7 +111,7 @@ function commit({ groups, image }: Broker, request: Request, context: RequestCon
   })
 }
 
-/** Clients before version 2 give up after COORDINATOR_LOAD_IN_PROGRESS. */
+/** Builds an error response. Clients before v2 do not retry COORDINATOR_LOAD_IN_PROGRESS, so they get COORDINATOR_NOT_AVAILABLE. */
 function refused({ topics }: Pick<Request, 'topics'>, errorCode: number, { version }: RequestContext): CommitAnswer {
   const code = errorCode === COORDINATOR_LOAD_IN_PROGRESS && version < 2 ? COORDINATOR_NOT_AVAILABLE : errorCode
   return refusedCommit({ topics }, code)

@@ -1,4 +1,4 @@
-// DescribeAcls: the ACLs that match a filter, by resource pattern. KIP-140, KIP-290. Facts: kafka.server.AclApis.
+// DescribeAcls: the ACLs that match a filter, by resource pattern. KIP-140, KIP-290. Sources: kafka.server.AclApis.
 // - without an authorizer: SECURITY_DISABLED
 // - a filter with a code that is not known matches nothing
 import { DescribeAcls } from '../../protocol/api/29-describe-acls.ts'

@@ -1,4 +1,5 @@
-// CreateAcls: adds ACLs. KIP-140, KIP-290. Without an authorizer: SECURITY_DISABLED. src/metadata/decide/access/acls.ts decides.
+// CreateAcls: adds ACLs. KIP-140, KIP-290. Without an authorizer: SECURITY_DISABLED. The controller's logic is in
+// src/metadata/decide/access/acls.ts.
 import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
 import { requireAuthorizer, requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'

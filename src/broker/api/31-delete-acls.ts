@@ -1,5 +1,5 @@
 // DeleteAcls: removes the ACLs that match filters. KIP-140, KIP-290. Without an authorizer: SECURITY_DISABLED.
-// src/metadata/decide/access/acls.ts decides.
+// The controller's logic is in src/metadata/decide/access/acls.ts.
 import { DeleteAcls } from '../../protocol/api/31-delete-acls.ts'
 import { requireAuthorizer, requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'

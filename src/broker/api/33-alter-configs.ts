@@ -1,5 +1,5 @@
 // AlterConfigs: replaces all configs of a resource; keys that are not named return to their defaults. KIP-133. IncrementalAlterConfigs is
-// safer, but older clients know only this API. src/metadata/decide/configs.ts decides.
+// safer, but older clients know only this API. The controller's logic is in src/metadata/decide/configs.ts.
 import { AlterConfigs } from '../../protocol/api/33-alter-configs.ts'
 import { adminHandler } from '../handler.ts'
 import { changeConfigs } from '../maintenance/config-changes.ts'

@@ -35,7 +35,7 @@ export const describeLogDirs = handler(DescribeLogDirs, {
   failed: (_request, { errorCode }) => ({ errorCode, results: [] }),
 })
 
-/** @param asked  null: all */
+/** Returns the log sizes of the requested partitions, or of all partitions if `requested` is null. */
 function sizesOf(broker: Broker, asked: Topics | null) {
   const topics = new Map<string, { partitionIndex: number; partitionSize: number; offsetLag: number; isFutureKey: boolean }[]>()
   for (const { topic, partition, log } of asked === null ? broker.replicas.all() : replicasAmong(broker, asked)) {

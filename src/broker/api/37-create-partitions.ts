@@ -1,5 +1,5 @@
-// CreatePartitions: adds partitions to topics; their number never shrinks. KIP-195. src/metadata/decide/new-partitions.ts decides. As for
-// CreateTopics, the answer waits for the new leaders.
+// CreatePartitions: adds partitions to topics; their number never shrinks. KIP-195. The controller's logic is in
+// src/metadata/decide/new-partitions.ts. As for CreateTopics, the response waits for the new leaders.
 import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import { NONE } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'

@@ -1,5 +1,5 @@
 // DeleteGroups: deletes empty groups, their committed offsets, and the states of share groups. KIP-229.
-// - each group succeeds or fails alone; a group that is named twice is answered once
+// - each group succeeds or fails independently; a group that is named twice appears once in the response
 // - v3: each error has a message
 import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
 import { errorMessage, GROUP_AUTHORIZATION_FAILED, NONE } from '../../protocol/errors.ts'

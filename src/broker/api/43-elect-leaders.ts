@@ -1,5 +1,5 @@
-// ElectLeaders: election type 0 elects the preferred replicas, type 1 allows unclean leaders. KIP-183, KIP-460.
-// src/metadata/decide/elections.ts decides. As for CreateTopics, the answer waits within the request's timeout until this broker serves the
+// ElectLeaders: election type 0 elects the preferred replicas, type 1 allows unclean leaders. KIP-183, KIP-460. The controller's logic is
+// in src/metadata/decide/elections.ts. As for CreateTopics, the response waits within the request's timeout until this broker serves the
 // partitions that it now leads.
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { NONE } from '../../protocol/errors.ts'

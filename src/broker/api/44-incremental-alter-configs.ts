@@ -1,4 +1,5 @@
-// IncrementalAlterConfigs: SET 0, DELETE 1, APPEND 2 and SUBTRACT 3 on single keys. KIP-339. src/metadata/decide/configs.ts decides.
+// IncrementalAlterConfigs: SET 0, DELETE 1, APPEND 2 and SUBTRACT 3 on single keys. KIP-339. The controller's logic is in
+// src/metadata/decide/configs.ts.
 // The broker changes its log level itself, so that works without a controller too.
 import { BROKER_LOGGER_RESOURCE } from '../../metadata/decide/configs.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'

@@ -1,6 +1,6 @@
-// AlterPartitionReassignments: moves partitions to other brokers, or cancels the move (replicas null). KIP-455.
-// src/metadata/decide/reassignments.ts decides. The answer comes when the move has begun. It is over when ListPartitionReassignments no
-// longer names the partition.
+// AlterPartitionReassignments: moves partitions to other brokers, or cancels the move (replicas null). KIP-455. The controller's logic is
+// in src/metadata/decide/reassignments.ts. The response comes when the move has begun. It is over when ListPartitionReassignments no longer
+// names the partition.
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'

@@ -1,4 +1,4 @@
-// DescribeClientQuotas: the quotas of the users, client ids and addresses that match a filter. KIP-546. Facts:
+// DescribeClientQuotas: the quotas of the users, client ids and addresses that match a filter. KIP-546. Sources:
 // org.apache.kafka.image.ClientQuotasImage.
 // - strict: only entities with exactly the types of the filter
 import { ENTITY_TYPES, inKafkasOrder, type QuotaEntity } from '../../limits/client-quotas.ts'
@@ -33,14 +33,14 @@ export const describeClientQuotas = handler(DescribeClientQuotas, {
   failed: (_request, error) => ({ ...error, entries: null }),
 })
 
-/** In the order of Kafka's hash map, which grows with the fourth key. */
+/** Lists quota values in the same order as Kafka. That is the order of a Java HashMap, which changes when a fourth key resizes it. */
 function valuesOf(values: ReadonlyMap<string, number>): { key: string; value: number }[] {
   const order = ['consumer_byte_rate', 'controller_mutation_rate', 'request_percentage']
   order.splice(values.size > 3 ? 0 : order.length, 0, 'producer_byte_rate')
   return [...values].map(([key, value]) => ({ key, value })).sort((a, b) => order.indexOf(a.key) - order.indexOf(b.key))
 }
 
-/** @throws KafkaError INVALID_REQUEST | UNSUPPORTED_VERSION */
+/** Validates the filter. @throws KafkaError INVALID_REQUEST or UNSUPPORTED_VERSION */
 function check(components: readonly Component[]): void {
   const refuse = (message: string): never => {
     throw new KafkaError(INVALID_REQUEST, message)

@@ -1,4 +1,5 @@
-// AlterClientQuotas: changes the quotas of users, client ids and addresses. KIP-546. src/metadata/decide/access/client-quotas.ts decides.
+// AlterClientQuotas: changes the quotas of users, client ids and addresses. KIP-546. The controller's logic is in
+// src/metadata/decide/access/client-quotas.ts.
 import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { requireOnCluster } from '../authorization.ts'
 import { handler } from '../handler.ts'

@@ -1,4 +1,5 @@
-// AlterUserScramCredentials: changes the SCRAM credentials of users. KIP-554. src/metadata/decide/access/scram-credentials.ts decides.
+// AlterUserScramCredentials: changes the SCRAM credentials of users. KIP-554. The controller's logic is in
+// src/metadata/decide/access/scram-credentials.ts.
 import { AlterUserScramCredentials } from '../../protocol/api/51-alter-user-scram-credentials.ts'
 import { requireOnCluster } from '../authorization.ts'
 import { handler } from '../handler.ts'

@@ -1,6 +1,6 @@
 // DescribeCluster: the brokers, with the endpoint of the listener that the client uses. KIP-700, KIP-919, KIP-1073. Endpoint type 1 means
 // brokers; type 2 means controllers, which only their own admin listeners describe.
-// Only in Ottla: a client can ask for the demoted brokers, and for the progress of this broker.
+// Only in Ottla: a client can ask which brokers were demoted for being slow, and which work of this broker has stalled.
 import { isDemoted, type MetadataImage } from '../../metadata/image/image.ts'
 import type { DemotionReport, ProgressReport } from '../../metrics/node-report.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
@@ -69,7 +69,7 @@ export function describeControllers(find: FindControllers): AdminHandler {
   })
 }
 
-/** The text of a mismatch is Kafka's. */
+/** Builds the error response for a wrong endpoint type. The mismatch message is the same as Kafka's. */
 function wrongEndpoint(wantedType: number, own: 'BROKER' | 'CONTROLLER') {
   const wanted = { [BROKERS]: 'BROKER', [CONTROLLERS]: 'CONTROLLER' }[wantedType]
   if (wanted === undefined) return refused(UNSUPPORTED_ENDPOINT_TYPE, `Endpoint type ${wantedType} is not known.`)

@@ -1,4 +1,5 @@
-// UnregisterBroker: removes a broker that will not return, together with its replicas. src/metadata/decide/brokers.ts decides. KIP-631.
+// UnregisterBroker: removes a broker that will not return, together with its replicas. The controller's logic is in
+// src/metadata/decide/brokers.ts. KIP-631.
 import { UnregisterBroker } from '../../protocol/api/64-unregister-broker.ts'
 import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'

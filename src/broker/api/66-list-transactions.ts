@@ -7,7 +7,7 @@ import { ListTransactions } from '../../protocol/api/66-list-transactions.ts'
 import { INVALID_REGULAR_EXPRESSION, NONE } from '../../protocol/errors.ts'
 import { handler, type RequestContext } from '../handler.ts'
 
-/** States of Kafka in which no transaction is here. */
+/** Kafka's transaction states that Ottla never uses. They are valid in a filter, and match nothing. */
 const OTHER_STATES: readonly string[] = ['Dead', 'PrepareEpochFence']
 
 export const listTransactions = handler(ListTransactions, {
@@ -42,7 +42,7 @@ function refused(errorCode: number) {
   return { errorCode, unknownStateFilters: [], transactionStates: [] }
 }
 
-/** @returns undefined if the expression is wrong */
+/** Filters transactions by a regular expression on their ids. @returns undefined if the expression is invalid */
 async function matching(
   transactions: readonly DescribedTransaction[],
   expression: string | null,

@@ -70,7 +70,7 @@ function whyNot({ groups, config }: Broker, request: HeartbeatRequest, context: 
   }
 }
 
-/** The checks and messages are Kafka's. */
+/** Returns the error message for an invalid request. The checks and messages are the same as Kafka's. */
 function problemOf(request: HeartbeatRequest, version: number): string | undefined {
   const { memberId, memberEpoch, instanceId } = request
   const isEmpty = (text: string | null) => text !== null && text.trim() === ''
@@ -91,7 +91,7 @@ function problemOf(request: HeartbeatRequest, version: number): string | undefin
 
 type Resolved = ReadonlyMap<string, ResolvedExpression>
 
-/** Looks up the topics of regular expressions, in slices: a cluster may have many topics. */
+/** Finds the topics that match the group's regex subscriptions. It yields to other requests, since a cluster may have many topics. */
 async function resolve(broker: Broker, request: HeartbeatRequest, context: RequestContext): Promise<Resolved | Refusal> {
   const { groups, env } = broker
   const timestampMs = env.clock.wallTime()
@@ -111,13 +111,16 @@ async function resolve(broker: Broker, request: HeartbeatRequest, context: Reque
   return resolved
 }
 
-/** Kafka looks up the topics of a member's new expression after its response, so they count from the next heartbeat on. */
+/** Whether this heartbeat changes the member's regex. Kafka resolves a new regex only after responding, and timing=kafka imitates that. */
 function bringsExpression({ groups }: Broker, request: HeartbeatRequest): boolean {
   const before = groups.read(request.groupId, { read: shard => shard.assigned.consumers.expressionOf(request), refused: () => '' })
   return request.subscribedTopicRegex !== null && request.subscribedTopicRegex !== before
 }
 
-/** An expression that an earlier release has accepted for the group, and that is refused now, keeps its topics and finds no new ones. */
+/**
+ * Returns the topics that match a regex. If an older release stored a regex that this release rejects, the group keeps the topics that had
+ * matched, and gets no new ones.
+ */
 async function topicsMatching(
   { groups, env }: Broker,
   { groupId, expression }: { readonly groupId: string; readonly expression: string },

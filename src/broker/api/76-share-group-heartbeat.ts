@@ -1,7 +1,7 @@
 // ShareGroupHeartbeat: a member joins a share group, stays in it, or leaves it, and gets its assignment. KIP-932.
 // - epoch 0 joins, -1 leaves
 // - a member may only name topics that it may describe
-// - the first member of all creates the topic for the states of share groups
+// - the first heartbeat in the cluster creates __share_group_state
 
 import { type PartitionsAnswer, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
 import { LEAVES, type Refusal } from '../../coordinators/group/assigned/types.ts'

@@ -1,9 +1,9 @@
 // ShareFetch: gives records to a member of a share group and locks them for it, and takes its acknowledgements of earlier ones. KIP-932,
 // KIP-1206 (strict limits), KIP-1222 (renewed locks).
-// - epoch 0 opens a session with the partitions of the request, -1 closes it and gives back all records. In between, requests only name
-//   partitions that are new, forgotten or acknowledged
-// - partitions without records, errors and acknowledgements are missing in the answer
-// - a request that renews locks gets no records, because these might come too late
+// - epoch 0 opens a session with the partitions of the request, -1 closes it and releases the member's records. In between, requests only
+//   name partitions that are new, forgotten or acknowledged
+// - partitions without records, errors and acknowledgements are missing in the response
+// - a request that renews locks gets no records, because waiting for them could delay the response until the locks expire
 import { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
 import {
   errorMessage,
@@ -29,7 +29,7 @@ type Request = RequestOf<typeof ShareFetch>
 type Response = ResponseOf<typeof ShareFetch>
 type PartitionAnswer = Response['responses'][number]['partitions'][number]
 
-/** The numbers of `shareAcquireMode`. */
+/** The value of `shareAcquireMode` that makes maxRecords a strict limit (KIP-1206). */
 const RECORD_LIMIT = 1
 
 export const shareFetch = handler(ShareFetch, {
@@ -56,7 +56,7 @@ export const shareFetch = handler(ShareFetch, {
       )
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
-      // The client would ask again at once.
+      // Delay this error by maxWaitMs, or the client would retry in a tight loop.
       if (error.code === SHARE_SESSION_LIMIT_REACHED)
         await park(broker, { watches: [], minBytes: 1, maxWaitMs: request.maxWaitMs }, context)
       return refused(error.code, error.message)
@@ -99,7 +99,7 @@ function read(
 ): Promise<readonly ShareRead[] | undefined> {
   const { maxRecords, batchSize } = request
   if (targets.length === 0 || maxRecords <= 0 || request.maxBytes <= 0) return Promise.resolve([])
-  // Another partition comes first each time, so that a busy one does not keep out the others.
+  // Rotate the partitions with each request, so that a busy partition does not starve the others.
   const first = Math.max(0, request.shareSessionEpoch) % targets.length
   const rotated = [...targets.slice(first), ...targets.slice(0, first)]
   const isStrict = request.shareAcquireMode === RECORD_LIMIT

@@ -1,5 +1,5 @@
 // ShareAcknowledge: a member of a share group says what became of records that it has locked: accepted, released for others, rejected, or
-// not done yet (v2, KIP-1222). KIP-932. The answer waits until that is stored. Epoch -1 also closes the member's session.
+// not done yet (v2, KIP-1222). KIP-932. The response waits until that is stored. Epoch -1 also closes the member's session.
 import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
 import { errorMessage, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, KafkaError, NONE, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema.ts'

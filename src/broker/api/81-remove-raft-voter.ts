@@ -1,4 +1,4 @@
-// RemoveRaftVoter: a node is no voter of the metadata quorum any more. If it leads, another node takes over first. KIP-853.
+// RemoveRaftVoter: removes a voter from the metadata quorum. If it is the leader, another node takes over first. KIP-853.
 import { RemoveRaftVoter } from '../../protocol/api/81-remove-raft-voter.ts'
 import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'

@@ -2,11 +2,11 @@
 // - epoch 0 joins, and brings the topology of the application; -1 leaves
 // - a member may only name topics that it may describe
 // - the broker creates the internal topics of the application, if the member may create them
-// - v1: one member of the group is asked for the description of the topology (93)
+// - v1: one member of the group is asked for the description of the topology (API key 93)
 // - a static member stops for a while with epoch -2, and gets its tasks again when it returns
 // - offsets of tasks are accepted, and not kept: they are for warm-up tasks, which Apache Kafka 4.4 does not assign either
-// - regular expressions do not work in Apache Kafka 4.4 either
-// We differ from Kafka: the answer to a new member waits for the internal topics, for at most half a second, and has its first tasks. In
+// - regular expressions for source topics are not supported, as in Apache Kafka 4.4
+// We differ from Kafka: the response to a new member waits for the internal topics, for at most half a second, and has its first tasks. In
 // Kafka, and with timing=kafka, it gets them with a later heartbeat.
 
 import { isQuick } from '../../config/config.ts'
@@ -30,7 +30,7 @@ import {
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 
-/** At most this many topics that could not be created stand in an answer. */
+/** Maximum number of failed topic creations that a response lists. */
 const SHOWN_FAILURES = 3
 
 export const streamsGroupHeartbeat = handler(StreamsGroupHeartbeat, {
@@ -103,7 +103,7 @@ function topicsOf(subtopology: Subtopology): readonly string[] {
   return [...inputsOf(subtopology), ...repartitionSinkTopics, ...internalTopicsOf(subtopology).map(({ name }) => name)]
 }
 
-/** The checks and messages are Kafka's. */
+/** Returns the error message for an invalid request. The checks and messages are the same as Kafka's. */
 function problemOf(request: StreamsRequest): string | undefined {
   const { memberEpoch, instanceId, topology, activeTasks, standbyTasks, warmupTasks } = request
   const hasPattern = topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0) === true

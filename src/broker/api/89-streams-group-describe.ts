@@ -1,6 +1,6 @@
 // StreamsGroupDescribe: state, topology and members of streams groups. KIP-1071. A group is shown only to clients that may describe all
 // topics of the application.
-// - v1: also the description of the topology, if a member has sent it (93), and the name of the assignor
+// - v1: also the description of the topology, if a member has sent it (API key 93), and the name of the assignor
 import type { DescribedStreamsGroup } from '../../coordinators/group/streams/describe.ts'
 import { StreamsGroupDescribe } from '../../protocol/api/89-streams-group-describe.ts'
 import { GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, INVALID_GROUP_ID, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
@@ -26,7 +26,7 @@ function refused(...reason: Parameters<typeof undescribed>): DescribedStreamsGro
 
 interface Question {
   readonly groupId: string
-  /** With the description of the topology. */
+  /** True if the client requested the topology description. */
   readonly isComplete: boolean
 }
 

@@ -1,4 +1,4 @@
-// DescribeShareGroupOffsets: where share groups stand in their partitions. KIP-932, KIP-1226 (v1: the number of records that are left).
+// DescribeShareGroupOffsets: the start offsets of share groups. KIP-932, KIP-1226 (v1: lag).
 // - topics null: all topics that the group has read, of those that the client may describe
 // - a partition that the group has not begun to read has the offset -1
 import { DescribeShareGroupOffsets } from '../../protocol/api/90-describe-share-group-offsets.ts'

@@ -1,4 +1,4 @@
-// DeleteShareGroupOffsets: a share group without members forgets what it has read of topics. KIP-932.
+// DeleteShareGroupOffsets: deletes the offsets of an empty share group for the given topics. KIP-932.
 import { DeleteShareGroupOffsets } from '../../protocol/api/92-delete-share-group-offsets.ts'
 import {
   errorMessage,
@@ -48,7 +48,7 @@ export const deleteShareGroupOffsets = handler(DeleteShareGroupOffsets, {
         return { ...each, errorCode: code, errorMessage: code === NONE ? null : errorMessage(code) }
       }),
     )
-    // The group forgets a topic only after its states are deleted, so that a request that failed can be sent again.
+    // Remove a topic from the group only after its share state is deleted, so that a failed request can be retried.
     const errorCode = await forget(responses.flatMap(each => (each.errorCode === NONE ? [each.topicId] : [])))
     return errorCode === NONE ? { errorCode, errorMessage: null, responses } : refusedChange(errorCode)
   },

@@ -1,4 +1,4 @@
-// StreamsGroupTopologyDescriptionUpdate: a member of a streams group sends the description of its topology, because the answer to a
+// StreamsGroupTopologyDescriptionUpdate: a member of a streams group sends the description of its topology, because the response to a
 // heartbeat (88) has asked for it. Administrators read it with StreamsGroupDescribe (89). KIP-1331. We differ from Kafka: no plugin is
 // needed.
 import type { Refusal } from '../../coordinators/group/assigned/types.ts'

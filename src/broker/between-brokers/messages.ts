@@ -1,6 +1,6 @@
-// Every message by which a broker asks another one, one row each. `broker.ask` and the handlers on the internal listener derive from this
-// table. To add one: its codec, the function that answers it, and a row with the next free number.
-// Replication is not here: its fetches and promises lend their memory and keep their own order (src/replication/replication-world.ts).
+// The table of inter-broker requests. `broker.request` and the handlers on the internal listener are derived from it. To add a request,
+// write its codec and its handler, and add a row with the next free number.
+// Replication has its own messages, because they use pooled buffers and need ordering (src/replication/replication-world.ts).
 import { SHARE_STATES } from '../../coordinators/share-state/between-brokers.ts'
 import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
 import type { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
@@ -20,33 +20,36 @@ import { writeMarkers } from '../transactions/markers.ts'
 import { END_ORPHAN, endOrphan, FIND_TRANSACTION, findTransaction } from '../transactions/orphans.ts'
 import { answerOffer, OFFERED_RECORDS } from './offered-records.ts'
 
-/** The parts of a broker that answer. Its coordinators do so even before it has learned that the cluster allows their feature. */
+/**
+ * The components that handle inter-broker requests. The coordinators are always set here, because a request can arrive before this broker
+ * learns that their feature is enabled.
+ */
 export interface MessageReceivers {
   readonly broker: Broker
   readonly transactions: TransactionCoordinator
   readonly shareStates: ShareCoordinator
-  /** Undefined if the broker has none. */
+  /** Undefined if no archive is configured on this broker. */
   readonly archive: BrokerArchive | undefined
 }
 
 export interface BrokerMessage<Request, Response> {
-  /** The method on the internal listener, beside those of src/net/rpc/rpc-methods.ts. It is never given to another message. */
+  /** The RPC method number. It must not collide with those in src/net/rpc/rpc-methods.ts, and must never be reused. */
   readonly number: number
-  /** `data` is for messages with records, so that they do not delay heartbeats. */
+  /** Which connection to the peer is used. Messages with records use `data`, so that they do not delay heartbeats. */
   readonly lane: Lane
   readonly codec: MessageCodec<Request, Response>
   answer(parts: MessageReceivers, request: Request): Promise<Response>
 }
 
 export const BROKER_MESSAGES = {
-  // number, lane, codec, the function that answers
+  // Columns: RPC method number, connection, codec, handler.
   /** A transaction coordinator asks the leaders of partitions to write markers. */
   writeMarkers: row(9, 'control', codecOfApi(WriteTxnMarkers, 2), ({ broker }, request) => writeMarkers(broker, request)),
   /** The leader of a partition asks a transaction coordinator to add the partition to a transaction, or whether it was added. */
   addPartitions: row(10, 'control', codecOfApi(AddPartitionsToTxn, 5), ({ transactions }, request) => transactions.addBatches(request)),
   /** Reads or stores states of share groups. */
   shareStates: row(11, 'control', SHARE_STATES, ({ shareStates }, questions) => shareStates.answer(questions)),
-  /** The ends of partitions that a broker leads, and the lag of groups in them. */
+  /** Gets the high watermarks of partitions from their leader, and the lag of groups in them. */
   latestOffsets: row(12, 'control', LATEST_OFFSETS, ({ broker }, request) => answerLatestOffsets(broker, request)),
   /** Records for the dead letter topic of a share group. */
   deadLetters: row(13, 'data', DEAD_LETTERS, ({ broker }, request) => broker.deadLetters.appendHere(request)),
@@ -54,19 +57,19 @@ export const BROKER_MESSAGES = {
   groupPositions: row(14, 'control', GROUP_POSITIONS, (parts, question) => answerPositions(parts, question)),
   /** A node with a disk budget tells a leader how much it may append, and which records it is to delete. */
   budgetOrder: row(15, 'control', BUDGET_ORDER, ({ broker }, order) => carryOut(broker, order)),
-  /** A follower asks its leader where the records on its disk begin, and what it must know of those before. */
+  /** With tiered storage, a follower asks for its leader's local log start offset, and the leader epochs and producer state there. */
   localStart: row(17, 'data', LOCAL_START, ({ broker }, question) => answerLocalStart(broker, question)),
   /** A leader that cannot read remote records asks whether another replica can. */
   unreadable: row(18, 'control', UNREADABLE, ({ broker, archive }, question) => answerUnreadable(broker, archive, question)),
-  /** A replica from another history of the metadata offers its leader the records that only that history has. */
+  /** After a split brain of the metadata quorum, a replica from the losing side offers the leader the records that only it has. */
   offeredRecords: row(20, 'data', OFFERED_RECORDS, ({ broker }, offer) => answerOffer(broker, offer)),
-  /** Such a replica asks its leader to end a transaction, unless a coordinator knows it. */
+  /** After a split brain, a replica asks its leader to end an open transaction that no coordinator knows. */
   endOrphan: row(21, 'control', END_ORPHAN, ({ broker }, orphan) => endOrphan(broker, orphan)),
-  /** That leader asks a broker whether its coordinators know the transaction. */
+  /** Before a leader ends an orphaned transaction, it asks each coordinator whether it knows the transaction. */
   findTransaction: row(22, 'control', FIND_TRANSACTION, ({ broker, transactions }, search) =>
     findTransaction(broker, transactions, search),
   ),
-  /** A step of a round of the archive (src/archive/writing/messages.ts). */
+  /** Coordinates the brokers while they write a backup to the archive (src/archive/writing/messages.ts). */
   archive: row(16, 'control', ARCHIVE_MESSAGE, ({ archive }, message) => answerArchive(archive, message)),
 }
 

@@ -1,4 +1,4 @@
-// Sends the messages of the table (messages.ts) to other brokers, and answers theirs.
+// Sends and receives the inter-broker requests that messages.ts defines.
 import type { Peers } from '../../net/rpc/peers.ts'
 import {
   BROKER_MESSAGES,
@@ -15,14 +15,14 @@ export interface BrokerNetwork {
   onRequest(method: number, handler: (payload: Buffer) => Promise<readonly Uint8Array[]>): void
 }
 
-/** The longest wait for the answer of another broker. */
+/** How long to wait for another broker's response. */
 const TIMEOUT_MS = 10_000
 
 export class Messenger {
   readonly #parts: MessageReceivers
   readonly #network: BrokerNetwork | undefined
 
-  /** @param network  undefined on a node alone */
+  /** @param network  undefined in a single-node cluster */
   constructor(parts: MessageReceivers, network: BrokerNetwork | undefined) {
     this.#parts = parts
     this.#network = network
@@ -30,14 +30,14 @@ export class Messenger {
       network?.onRequest(number, async payload => codec.response.encode(await answer(parts, codec.request.decode(payload))))
   }
 
-  /** See `Broker.ask`. */
+  /** Sends a request to a broker, or handles it locally if `brokerId` is this broker. See `Broker.request`. */
   ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined> {
     if (brokerId !== this.#parts.broker.nodeId) return askOther(this.#network?.peers, brokerId, name, request)
     return (BROKER_MESSAGES[name] as BrokerMessage<unknown, ResponseTo<N>>).answer(this.#parts, request)
   }
 }
 
-/** As `Broker.ask`, for a broker other than this one. @param peers  undefined on a node alone */
+/** Sends a request to another broker. Returns undefined without a response. @param peers  undefined in a single-node cluster */
 export async function askOther<N extends MessageName>(
   peers: BrokerNetwork['peers'] | undefined,
   brokerId: number,
@@ -49,7 +49,7 @@ export async function askOther<N extends MessageName>(
   try {
     return codec.response.decode(await peers.request(brokerId, lane, number, codec.request.encode(request), { timeoutMs: TIMEOUT_MS }))
   } catch {
-    // The broker has gone, is too busy, or is of a release that does not know the message.
+    // The broker is down, is overloaded, or runs a release that does not know this request.
     return undefined
   }
 }

@@ -1,6 +1,7 @@
-// The message by which a replica from another history of the metadata offers records to its leader (src/node/recovery/split-logs.ts).
-// The leader takes batches at their own offsets, and only if they continue its log. So no record changes its offset or its order.
-// A replica that does not lead only compares them with its own.
+// Rescues records after a split brain of the metadata quorum (src/node/recovery/split-logs.ts). A replica from the losing side offers its
+// records to the current leader. The leader appends them only if they continue its log, so no record changes its offset or order.
+// Example: the replica offers offsets 5-9. A leader that has the same 5-6 and nothing after them appends 7-9. A leader that has a different
+// record at 7 appends nothing. A follower that gets an offer only compares it with its own log.
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
 import * as batch from '../../protocol/batch.ts'
 import { KafkaError, NONE, REPLICA_NOT_AVAILABLE } from '../../protocol/errors.ts'
@@ -15,7 +16,7 @@ const OFFER = schema('offer of records', '0', {
     partition: i32,
     /** The response says where this leader epoch ends. */
     epoch: i32,
-    /** Both logs have the same records before it. */
+    /** The sender's and the receiver's logs are identical below this offset. */
     offset: i64,
     /** Whole batches from `offset` on; may be empty. */
     records: bytes,
@@ -31,11 +32,11 @@ const ANSWER = schema('answer to an offer of records', '0', {
     epoch: i32,
     epochEndOffset: i64,
     logEndOffset: i64,
-    /** The offered records before it are in the log now, or lie before its start. */
+    /** The offered records below this offset are now in the receiver's log, or are below its log start offset. */
     sameOffset: i64,
-    /** True if this is a leader that takes records, and has committed those before `sameOffset`. */
+    /** True if the receiver is a leader that accepts writes, and the records below `sameOffset` are committed. */
     isTaken: bool,
-    /** True if this leader takes no records until the offering replica is in sync, so that waiting is of no use. */
+    /** True if the leader cannot reach min.insync.replicas without the offering replica, so retrying the offer is pointless. */
     needsReplica: bool.tag(FIRST_OWN_TAG, '0+', false),
   },
 })
@@ -63,7 +64,7 @@ export async function answerOffer({ replicas }: Broker, offer: Offer): Promise<O
   try {
     return { errorCode: NONE, epoch, epochEndOffset, needsReplica, ...(await take(replica, offer)), logEndOffset: log.logEndOffset }
   } catch (error) {
-    // The log cannot be read, and has said so.
+    // The log is unreadable, and has already reported the error.
     if (error instanceof KafkaError) return refused
     throw error
   }
@@ -87,7 +88,7 @@ async function take(replica: LocalReplica, { offset, records }: Offer): Promise<
   return { sameOffset, isTaken: errorCode === NONE }
 }
 
-/** The checksum covers everything but the offset and the leader epoch. */
+/** Whether the log has the batch at position `p` of `records`. Compares the base offset and the CRC, which excludes the leader epoch. */
 async function hasBatch({ log }: LocalReplica, records: Buffer, p: number): Promise<boolean> {
   const offset = batch.baseOffset(records, p)
   if (batch.lastOffset(records, p) < log.logStartOffset) return true

@@ -1,17 +1,21 @@
-// Brokers that have just gone. It takes some milliseconds until other brokers lead their partitions. An answer that names an old leader
-// costs the client its retry backoff (at least 100 ms in every client), so answers about leaders wait for the election.
-// A client may notice a death before this broker does, so leaders are also pinged before they are named (leader-checks.ts).
-// A broker that was fenced without warning stays in Metadata for a while, as long as in Kafka. Consumers of librdkafka can hang for minutes
-// if their coordinator disappears from the list before they have found the next one (its issues 5456, 5511).
+// Tracks brokers that have just died or disconnected, so that clients fail over quickly.
+// - Electing new leaders takes a few milliseconds, but a response with the old leader costs the client its retry backoff (100 ms or more).
+//   So responses that name leaders wait for the election.
+// - A client may notice a dead broker before this broker does. So leaders are pinged before a response names them (leader-checks.ts).
+// - A broker that was fenced unexpectedly stays in Metadata about as long as in Kafka. librdkafka consumers can hang for minutes if their
+//   coordinator disappears from the list before they have found the next one (librdkafka issues 5456 and 5511).
 import type { Env, Timer } from '../../env/env.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
 import type { Peers } from '../../net/rpc/peers.ts'
 import type { ClientSession } from '../session.ts'
 import { type Event, newLeaderChecks, PING_TIMEOUT_MS, step } from './leader-checks.ts'
 
-/** Longest wait for an election. After it, requests are answered from the metadata as they are: there may be no controller. */
+/** Maximum wait for a leader election, since the controller may be down too. After it, responses use the current metadata. */
 const MAX_WAIT_MS = 250
-/** The same when the broker's process is known to have ended. Its name is of no use then, and a new controller may have to be elected first. */
+/**
+ * Maximum wait for a leader election if the old leader's process is known to have exited. It is longer, because naming that leader is
+ * useless, and a new controller may have to be elected first.
+ */
 const MAX_WAIT_ENDED_MS = 1000
 /** Time for which a fenced broker is still listed. Kafka fences a silent broker after 9 s. */
 const LISTED_MS = 10_000
@@ -19,9 +23,9 @@ const LISTED_MS = 10_000
 export interface DeparturesOptions {
   readonly nodeId: number
   readonly image: () => MetadataImage
-  /** Settles when this broker has become leader and follower of its partitions as the metadata say. */
+  /** Resolves when this broker's replicas have become leaders or followers according to the current metadata. */
   readonly rolesTaken: () => Promise<void>
-  /** Undefined: leaders are named without a ping. */
+  /** Pings other brokers. If undefined, responses name leaders without checking that they are alive. */
   readonly prober: Pick<Peers, 'probe'> | undefined
 }
 
@@ -29,15 +33,15 @@ export class Departures {
   readonly #env: Env
   readonly #o: DeparturesOptions
   readonly #checks = newLeaderChecks<() => void>()
-  /** Brokers whose process has ended and that are not fenced yet. Requests wait only once for each. */
+  /** Brokers whose process has exited but that are not fenced yet. The set prevents a second election wait for the same exit. */
   readonly #ended = new Set<number>()
   /** Brokers whose partitions may still have no new leader. Each timer ends the wait for its broker. */
   readonly #gone = new Map<number, Timer>()
-  /** Connections with a waiting request whose successors must wait behind it. */
+  /** Connections that have a request waiting for an election. Their later requests must wait too, to stay in order. */
   readonly #heldUp = new Set<object>()
   #waiting: (() => void)[] = []
   #isClosed = false
-  /** The end of each fenced broker's time in the list. */
+  /** For each recently fenced broker, the time until which Metadata still lists it. */
   readonly #listedUntil = new Map<number, number>()
 
   constructor(env: Env, options: DeparturesOptions) {
@@ -45,12 +49,12 @@ export class Departures {
     this.#o = options
   }
 
-  /** The connection with that broker has ended. */
+  /** Call it when the connection to a broker has closed. */
   hungUp(brokerId: number): void {
     if (!this.#gone.has(brokerId)) this.#awaitElection(brokerId, MAX_WAIT_MS)
   }
 
-  /** The port of that broker refuses connections. */
+  /** Call it when a broker's port refuses connections, which means that its process has exited. */
   ended(brokerId: number): void {
     if (this.#ended.has(brokerId) || !serves(brokerId, this.#o.image())) return
     this.#ended.add(brokerId)
@@ -66,7 +70,7 @@ export class Departures {
     )
   }
 
-  /** There is a new connection with that broker. */
+  /** Call it when a connection to a broker has been established. */
   back(brokerId: number): void {
     this.#ended.delete(brokerId)
     this.#check({ type: 'connected', brokerId })
@@ -80,7 +84,7 @@ export class Departures {
     for (const brokerId of this.#gone.keys()) if (!serves(brokerId, image)) void this.#o.rolesTaken().then(() => this.#forget(brokerId))
   }
 
-  /** A broker that stops in order leaves the list at once. */
+  /** Keeps a newly fenced broker listed in Metadata for a while, unless it did a controlled shutdown. */
   #brokerChanged({ brokerId, broker, previous }: Extract<ImageChange, { type: 'brokerChanged' }>): void {
     if (broker?.fenced !== false) this.#ended.delete(brokerId)
     if (broker?.fenced !== true) this.#listedUntil.delete(brokerId)
@@ -94,8 +98,8 @@ export class Departures {
   }
 
   /**
-   * Composes an answer that names leaders. If one of them turns out to be dead, the answer is composed again after the election.
-   * @param leadersOf  ids of the leaders in an answer; -1 stands for none
+   * Composes a response that names leaders. If one of them turns out to be dead, the response is composed again after the election.
+   * @param leadersOf  ids of the leaders in a response; -1 stands for none
    */
   async withLiveLeaders<T>(
     session: Pick<ClientSession, 'leadersCheckedAt'>,
@@ -123,20 +127,20 @@ export class Departures {
 
   async #ping(brokerId: number): Promise<void> {
     const found = await this.#o.prober!.probe(brokerId, PING_TIMEOUT_MS)
-    // Two brokers that are no voters may have had no connection whose end they could notice.
+    // The ping may be the first sign of the exit: two brokers that are not voters do not always have a connection that would break.
     if (found === 'refused') this.ended(brokerId)
     this.#check({ type: 'pingEnded', brokerId, isAnswered: typeof found === 'object' })
   }
 
   /**
-   * Settles when the partitions of the lost brokers have new leaders, or after the longest wait. Undefined: no need to wait.
+   * Resolves when the partitions of the lost brokers have new leaders, or after the longest wait. Undefined: no need to wait.
    * @param isNeeded  whether this request depends on a new leader. It is called only while a broker is lost
    */
   newLeaders(isNeeded?: () => boolean): Promise<void> | undefined {
     return this.#gone.size === 0 || isNeeded?.() === false ? undefined : new Promise(resolve => this.#waiting.push(resolve))
   }
 
-  /** The same for requests that must stay in order: once a request of a connection waits, later ones wait behind it. */
+  /** Like `newLeaders`, but keeps the order: once one request of a connection waits, its later requests wait too. */
   newLeadersInOrder(connection: object, isNeeded: () => boolean): Promise<void> | undefined {
     if (this.#gone.size === 0 || !(this.#heldUp.has(connection) || isNeeded())) return undefined
     this.#heldUp.add(connection)

@@ -1,40 +1,40 @@
-// Decides when an answer waits for a sign of life from the leaders that it names.
-// The kernel closes the sockets of a killed process one by one. So a client can notice the death, ask another broker and get its answer
-// before that broker has noticed. If the answer names the dead leader, librdkafka asks again only after a second. A dead process answers no
-// ping, so the broker pings the leader first. Only a ping that was sent after the request counts.
-// A healthy cluster pays one round trip between brokers. It pays nothing:
-// - for a leader that the same connection has just asked about
-// - for a leader that is far away or has just left a ping unanswered
+// Decides when a response must wait for a ping of the leaders that it names.
+// The kernel closes the sockets of a killed process one by one. So a client can notice the death and request metadata from this broker
+// before this broker has noticed. If the response named the dead leader, librdkafka would wait a second before retrying. So the broker
+// pings the leader first. Only a ping that was sent after the request arrived counts.
+// In a healthy cluster this adds one round trip between brokers. The response does not wait for a leader that:
+// - was just checked for the same client connection
+// - has a high round-trip time, or has just failed to respond to a ping
 
-/** Longest wait for the answer to a ping. A request waits for at most two pings. */
+/** Longest wait for the response to a ping. A request waits for at most two pings. */
 export const PING_TIMEOUT_MS = 200
 /** A connection waits for each leader at most once in this time. */
 const RECHECK_MS = 250
-/** After a ping without an answer, the broker gets no other for this time. */
+/** After a ping fails, that broker is not pinged again for this long. */
 const PAUSE_MS = 2000
-/** A broker is far away if none of at least this many pings on its connection was answered within NEAR_MS. */
+/** Responses stop waiting for a broker's pings if the first this many on a connection all took longer than NEAR_MS. */
 const PINGS_TO_JUDGE = 3
 const NEAR_MS = 20
 
-/** `W` stands for a request that waits. */
+/** The state of all leader pings. `W` is the caller's handle for a waiting request. */
 export interface LeaderChecks<W> {
-  /** By broker id. */
+  /** The ping state for each broker, by broker id. */
   readonly links: Map<number, Link<W>>
   /** The number of pings that each request still waits for. */
   readonly waiting: Map<W, number>
 }
 
 interface Link<W> {
-  /** The ping under way, and the requests that came before it. */
+  /** The ping in flight, and the requests that wait for it. They all arrived before it was sent. */
   ping: { readonly sentAt: number; readonly waiters: readonly W[] } | undefined
-  /** Requests that came while the ping was under way. They share the next one. */
+  /** Requests that arrived while a ping was in flight. They wait for the next ping. */
   next: W[]
   pausedUntil: number
-  /** Pings on this connection that took longer than NEAR_MS; 'near' from the first one that did not. */
+  /** Number of pings on this connection that took longer than NEAR_MS. Becomes 'near' for good once a ping is faster. */
   slowPings: number | 'near'
 }
 
-/** When one client's connection last had each leader checked, by broker id. */
+/** For one client connection: the time of the last liveness check of each leader, by broker id. */
 export type CheckedAt = Map<number, number>
 
 export type Event<W> =
@@ -68,7 +68,7 @@ function asked<W>(
     const link = linkOf(checks, brokerId)
     if (now < link.pausedUntil || now < (checkedAt.get(brokerId) ?? Number.NEGATIVE_INFINITY) + RECHECK_MS) continue
     checkedAt.set(brokerId, now)
-    // A far broker is pinged all the same, in case that it was only busy.
+    // Do not wait for a broker with slow pings. It is still pinged below, in case it was only busy.
     if (link.slowPings === 'near' || link.slowPings < PINGS_TO_JUDGE) {
       link.next.push(waiter)
       pingCount++

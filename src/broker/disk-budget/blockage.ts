@@ -1,5 +1,6 @@
-// Why a disk budget that is used up can free nothing. A core: no I/O, no clock. Each byte counts for one cause, and the cause with the
-// most bytes is named. Only read records in oversized segments come first, as soon as they would fill the headroom.
+// Explains why a full disk budget cannot free any space. Pure: no I/O, no clock.
+// Every stored byte is attributed to one cause, such as unread records or an open transaction, and the largest cause is reported.
+// Exception: consumed records that are stuck in oversized segments are reported first, once they amount to `headroomBytes`.
 import type { FullCause } from '../../limits/disk-budget-text.ts'
 import type { BudgetLog, Usage } from './plan.ts'
 import type { BudgetSettings } from './settings.ts'
@@ -7,7 +8,7 @@ import { readEndOffset } from './unread.ts'
 
 export interface Blockage<L> {
   readonly cause: FullCause
-  /** The log with the most bytes of this cause, and the offset at which they begin (`transaction`) or end. */
+  /** The log that contributes most to the cause. `offset` is where the blocking records end, or where the open transaction begins. */
   readonly at?: { readonly log: L; readonly offset: number }
 }
 
@@ -55,7 +56,7 @@ function heldForArchive<L extends BudgetLog>(log: L, allBytes: number): Held<L>[
   ]
 }
 
-/** Within a segment all records are taken to be of one size. */
+/** Estimates the log's bytes below `offset`, assuming that all records of a segment have the same size. */
 function bytesBelow({ segments }: BudgetLog, offset: number): number {
   return segments.reduce((sum, { baseOffset, endOffset, sizeBytes }) => {
     if (offset <= baseOffset) return sum

@@ -1,6 +1,10 @@
-// Keeps this node's data directory within disk.budget. It works in rounds: measure the directory, ask for the positions of groups if space
-// is short, decide (plan.ts), and send each broker its order (orders.ts). A round begins after the pause that the plan names, or when half
-// of a grant may be used up. No round waits for the answer to an order, so a silent broker delays no other one.
+// Keeps this node's data directory within disk.budget. Each round has four steps:
+// 1. Measure the directory.
+// 2. If space is short, fetch the committed offsets of all groups.
+// 3. Plan which segments to delete, and how many bytes each leader may still append: its "grant" (plan.ts).
+// 4. Send each broker its grant and its deletions (budget-requests.ts).
+// The next round starts after the plan's pause, or when half of a grant may be used up. Rounds do not wait for the responses of step 4, so
+// an unresponsive broker does not delay the others.
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import type { Timer } from '../../env/env.ts'
 import { LastKnown } from '../../env/last-known.ts'
@@ -26,13 +30,13 @@ interface LocalLog extends BudgetLog {
   readonly replica: LocalReplica
   readonly topic: string
   readonly partition: number
-  /** -1: none. */
+  /** The broker id of the partition's leader; -1 if it has none. */
   readonly leaderId: number
 }
 
 /** The shortest pause between two rounds. */
 const SOON_MS = 5
-/** The pause after a broker has answered that little of its grant is left. */
+/** Delay of the next round after a broker has reported that it has used more than half of its granted bytes. */
 const RENEW_MS = 25
 
 export class DiskBudget {
@@ -40,24 +44,24 @@ export class DiskBudget {
   readonly #store: LogStore
   readonly #fail: (error: Error) => void
   readonly #state: BudgetState
-  /** For reports. */
+  /** The last measured size of the files other than segments. Reports fall back on it while the disk hangs. */
   readonly #files: LastKnown<OtherFiles>
-  /** Brokers whose last order is not answered yet. */
+  /** Brokers that have not yet responded to the last budget request. */
   readonly #awaited = new Set<number>()
   /** Replicas whose leaders did not carry out the last deletion. */
   readonly #stuck = new WeakSet<LocalReplica>()
-  /** The start of each log when its segments below the start were last deleted. */
+  /** For each log, its log start offset at the last `#dropBelowStart`. Avoids repeating that work. */
   readonly #droppedTo = new WeakMap<PartitionLog, number>()
-  /** Undefined until the broker serves. */
+  /** The log cleaner. Undefined until the broker has finished starting. */
   #cleaner: CompactionTask | undefined
-  /** Undefined before the first round. */
+  /** The plan of the latest round. Undefined before the first round. */
   #plan: Plan<LocalLog> | undefined
   /** Bytes that this node has appended since the plan was made. */
   #appendedBytes = 0
-  /** The cause for which the log says that writes are refused. */
+  /** The cause in the last "disk budget is used up" warning, so that it is not logged again. Reset when there is enough space. */
   #warnedOf: FullCause | undefined
   #timer: Timer | undefined
-  /** When the next round begins, or the last one did. */
+  /** When the next round starts, on the monotonic clock. Infinity if none is scheduled. */
   #dueMs = Number.POSITIVE_INFINITY
   #round: Promise<void> | undefined
   #isClosed = false
@@ -72,7 +76,7 @@ export class DiskBudget {
     )
   }
 
-  /** Settles after the first round. Call it when the logs are open, and before anything is appended. */
+  /** Resolves after the first round. Call it when the logs are open, and before anything is appended. */
   async start(): Promise<void> {
     this.#begin()
     await this.#round
@@ -100,9 +104,10 @@ export class DiskBudget {
   }
 
   /**
-   * The last resort against a leader that has no grant, or has records that were written while this node was away. Internal topics and
-   * markers of transactions always fit.
-   * @throws KafkaError KAFKA_STORAGE_ERROR if not even the first batch does
+   * Returns the leading batches of `records` that this follower can append within its disk budget. Leaders normally respect the budget, so
+   * this matters only if a leader does not know it, or if this node is catching up after downtime. Internal topics and transaction markers
+   * are always accepted.
+   * @throws KafkaError KAFKA_STORAGE_ERROR if not even the first batch fits
    */
   fitting({ topic }: LocalReplica, records: Buffer): Buffer {
     const leftBytes = (this.#plan?.copyBytes ?? 0) - this.#appendedBytes
@@ -158,14 +163,14 @@ export class DiskBudget {
     await Promise.all(open.map(replica => this.#dropBelowStart(replica)))
     let files = await this.#measure(open)
     if (files.deletedBytes > 0 && isShort(settings, this.#usage(open, files, undefined))) {
-      // Files of deleted topics go before any record does, without their file.delete.delay.ms.
+      // Before deleting any live record, remove the files of deleted topics without waiting for file.delete.delay.ms.
       await this.#store.removeDeletedNow()
       files = await this.#measure(open)
     }
     this.#files.value = files
     const measured = this.#usage(open, files, undefined)
     const needsSpace = isShort(settings, measured)
-    // As in `#dropBelowStart`, an error needs no handling.
+    // Errors can be ignored: either the disk failed, which stops the node, or the log is being deleted.
     for (const { replica } of needsSpace ? oversizedOf(settings, measured) : [])
       await replica.log.closeSegmentBelow(replica.log.logEndOffset).catch(() => {})
     const positions = needsSpace ? await this.#askPositions(open) : undefined
@@ -176,10 +181,10 @@ export class DiskBudget {
 
     const others = [...image.brokers.values()].filter(({ brokerId, fenced }) => !fenced && brokerId !== nodeId)
     const brokerIds = [nodeId, ...others.map(({ brokerId }) => brokerId)]
-    // The files of a log that was just cut still take space. It will be free soon, as that which the cleaner frees.
+    // Segments that were just removed from a log take space until their files are deleted. Count them as used, but soon to be free.
     const leavingBytes = open.reduce((sum, { log }) => sum + log.leavingBytes, 0)
     const usage = this.#usage(open, { ...files, strayBytes: files.strayBytes + leavingBytes }, positions, abortedEnds)
-    // Before the broker serves, the cleaner is still to come.
+    // During startup the cleaner does not exist yet. Assume that it will free space if any log is compacted.
     const isCompacting = needsSpace && (this.#cleaner?.hurry() ?? usage.logs.some(({ isCompacted }) => isCompacted))
     const isCleaning = isCompacting || leavingBytes > 0
     const time = { now: env.clock.now(), wallTime: env.clock.wallTime() }
@@ -190,15 +195,15 @@ export class DiskBudget {
     this.#logChange(plan, needsSpace)
     this.#decideIn(plan.pauseMs)
     for (const brokerId of brokerIds) if (!this.#awaited.has(brokerId)) this.#order(brokerId, plan).catch(this.#fail)
-    // As in `#dropBelowStart`, an error needs no handling.
+    // Errors can be ignored: either the disk failed, which stops the node, or the log is being deleted.
     await Promise.all(plan.localDeletions.map(({ log, endOffset }) => log.replica.log.tiers.deleteLocal(endOffset).catch(() => {})))
   }
 
-  /** A follower learns of a new start by its fetches, and would keep the segments below it until the next retention run. */
+  /** Deletes the segments below the log start offset now. A follower would otherwise keep them until the next retention check. */
   async #dropBelowStart({ log, highWatermark }: LocalReplica): Promise<void> {
     if (log.logStartOffset === (this.#droppedTo.get(log) ?? 0) || highWatermark < log.logStartOffset) return
     this.#droppedTo.set(log, log.logStartOffset)
-    // A log that fails has stopped the node already, and a log that is being deleted needs no more of this.
+    // Errors can be ignored: either the disk failed, which stops the node, or the log is being deleted.
     await log.deleteSegmentsBelowStart(highWatermark).catch(() => {})
   }
 
@@ -264,7 +269,10 @@ export class DiskBudget {
     if (answer !== undefined && (hasMissedPlan || (grantBytes > 0 && answer.leftBytes < grantBytes / 2))) this.#decideIn(RENEW_MS)
   }
 
-  /** While slow consumers set the pace, writes stop and go on with each segment. That is one warning. */
+  /**
+   * Logs when the budget starts or stops refusing writes. With slow consumers, writes stop and resume for every deleted segment, so the
+   * warning is not repeated until space has fully recovered or the cause changes.
+   */
   #logChange({ full }: Plan<LocalLog>, needsSpace: boolean): void {
     const { logger } = this.#broker.env
     const { budgetBytes } = this.#state.settings

@@ -1,9 +1,10 @@
-// The leader's side of disk budgets. A node with a budget grants each broker, also itself, a number of bytes that it may append to the
-// partitions with a copy on that node. So a follower never has to refuse records, and the smallest budget among the replicas counts.
-// - When a grant is used up, produce requests wait for the next one.
-// - When the budget is full, they get KAFKA_STORAGE_ERROR, as on a full disk. Coordinators append regardless.
-// - The grant of another broker ends when that broker is fenced, or has not renewed it for TIME.diskGrant. It then copies nothing.
-// Without a budget in the cluster there is no grant, and nothing here does any work.
+// The leader's side of disk budgets. A node with disk.budget sends every broker, including itself, a "grant": the number of bytes that the
+// broker may append to partitions with a replica on that node. So followers need not refuse records, and the smallest budget among a
+// partition's replicas applies.
+// - When a grant is used up, produce requests wait for the next grant.
+// - When the budget is full, they get KAFKA_STORAGE_ERROR, as on a full disk. Coordinators can still append.
+// - A grant from another node expires when that node is fenced, or has not renewed it for TIME.diskGrant, since it is not replicating then.
+// If no node has a disk budget, there are no grants and this code does nothing.
 import { type Clock, within } from '../../env/env.ts'
 import { TIME } from '../../limits/budgets.ts'
 import { rejected } from '../../log/append/append-result.ts'
@@ -18,11 +19,11 @@ export interface Grant {
   /** The node with the budget. */
   readonly nodeId: number
   readonly grantBytes: number
-  /** A request that is admitted may take this much more than is left. */
+  /** A produce request that has started appending may exceed the granted bytes by this much. */
   readonly overdraftBytes: number
-  /** Larger batches are refused for good, because one of them could use up the margin. */
+  /** Larger batches get RECORD_LIST_TOO_LARGE, because a single one could use up the budget's safety margin. */
   readonly maxBatchBytes: number
-  /** The message for producers; null: the budget is not full. */
+  /** The error message for producers while the budget is full; otherwise null. */
   readonly refusal: string | null
 }
 
@@ -52,8 +53,9 @@ export class Grants implements AppendBudget {
   }
 
   /**
-   * Replaces the node's last grant. Records that the node has not copied yet were not in its count, so they are taken from the new one.
-   * @returns the bytes that are left
+   * Replaces the previous grant from the same node. Bytes that the node has yet to replicate were missing from its measurement, so they are
+   * subtracted: a grant of 10 MB from a follower that lags by 3 MB leaves 7 MB.
+   * @returns the bytes that this broker may still append
    */
   renew(grant: Grant, replicas: readonly LocalReplica[]): number {
     const { nodeId, grantBytes } = grant
@@ -64,7 +66,7 @@ export class Grants implements AppendBudget {
     return grantBytes - aheadBytes
   }
 
-  /** To be called with every committed change. */
+  /** Call it with each committed metadata change. Drops the grants of brokers that were fenced or unregistered. */
   applied(changes: readonly ImageChange[]): void {
     if (this.isEmpty) return
     for (const change of changes) {
@@ -74,14 +76,15 @@ export class Grants implements AppendBudget {
     }
   }
 
-  /** Whether a client's records for this partition must wait for the next grant. */
+  /** Whether a produce to this partition must wait until a replica's disk budget grants more bytes. */
   mustWait(replica: LocalReplica): boolean {
     const grants = this.#of(replica)
     return grants.every(({ refusal }) => refusal === null) && grants.some(({ leftBytes }) => leftBytes <= 0)
   }
 
   /**
-   * Settles when a grant has changed, or at `dueMs`. From then on the grants that are still used up refuse records, until they are renewed.
+   * Resolves when any grant changes, or at `dueMs`. If called after `dueMs`, it makes the exhausted grants refuse writes until they are
+   * renewed, so that produce requests stop waiting.
    */
   async changed(dueMs: number): Promise<void> {
     const waitMs = dueMs - this.#clock.now()
@@ -112,7 +115,7 @@ export class Grants implements AppendBudget {
     for (const grant of this.#of(replica)) grant.leftBytes -= bytes
   }
 
-  /** The grants of the nodes that have a copy of the partition. */
+  /** Returns the unexpired grants from the nodes that have a replica of this partition. */
   #of({ leader }: LocalReplica): HeldGrant[] {
     const now = this.#clock.now()
     const found: HeldGrant[] = []
@@ -123,7 +126,7 @@ export class Grants implements AppendBudget {
     return found
   }
 
-  /** Requests that wait look at the grants again. */
+  /** Wakes the waiting produce requests, so that they check the grants again. */
   wake(): void {
     for (const resolve of this.#waiting.splice(0)) resolve()
   }

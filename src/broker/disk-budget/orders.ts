@@ -1,6 +1,7 @@
-// The message by which a node with a disk budget gives a broker its grant, and asks it to shorten logs that it leads.
-// Only the leader moves the start of a log, and its followers take it over, so all copies stay equal. The message may be late, and a group
-// may have gone back since. So the leader asks for the positions again, and moves the start only if they still allow it.
+// The request by which a node with a disk budget tells a leader how many bytes it may append, and which old records to delete.
+// Only the leader advances the log start offset and followers adopt it, so all replicas stay equal.
+// The leader fetches the groups' offsets again before it deletes. Example: the request says to delete consumed records below offset 500,
+// but a group has since been reset to 200. The leader then deletes nothing.
 import { isInternalTopic } from '../../coordinators/internal-topics.ts'
 import { EnvError } from '../../env/env.ts'
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
@@ -22,7 +23,7 @@ const ORDER = schema('order of a disk budget', '0', {
     maxBatchBytes: i64,
     refusal: str.null(),
     deletions: arr({ topicId: uuid, partition: i32, endOffset: i64, takesUnread: bool }),
-    /** Tiered logs whose records before `endOffset` are to be in closed segments. Release 0.3.0 ignores them. */
+    /** Tiered partitions whose leader should roll its segment, so that records below `endOffset` can be archived. 0.3.0 ignores this. */
     closings: arr({ topicId: uuid, partition: i32, endOffset: i64 }).tag(FIRST_OWN_TAG, '0+'),
   },
 })
@@ -41,7 +42,7 @@ export function isDeletable({ topic, log }: LocalReplica): boolean {
   return tiering === undefined && cleanupPolicy.includes('delete') && !cleanupPolicy.includes('compact') && !isInternalTopic(topic)
 }
 
-/** @returns the bytes that were left of the grant, and the partitions whose logs now begin where the order says, or later */
+/** Applies a budget request on the leader. @returns the remaining granted bytes, and the partitions whose deletion succeeded */
 export async function carryOut(broker: Broker, { deletions, closings, ...grant }: Order): Promise<Answer> {
   const replicas = broker.replicas.all()
   const leftBytes = broker.grants.renew(grant, replicas)
@@ -51,7 +52,7 @@ export async function carryOut(broker: Broker, { deletions, closings, ...grant }
     if (!log.isServing || !isDeletable(log)) return []
     const deletion = ordered.get(keyOf(log))
     if (deletion !== undefined) return [{ ...deletion, log }]
-    // A former leader may have moved its start and died before any follower knew. This log catches up with it.
+    // The follower's log start offset can be ahead of ours, if it advanced it as leader and died before replicating it. Catch up with it.
     const endOffset = log.leader!.followers.get(grant.nodeId)?.logStartOffset ?? 0
     return endOffset > log.log.logStartOffset ? [{ log, endOffset, takesUnread: false }] : []
   })
@@ -67,12 +68,12 @@ function closeSegments(replicas: readonly LocalReplica[], closings: Order['closi
   const endOffsets = new Map(closings.map(closing => [keyOf(closing), closing.endOffset]))
   for (const replica of replicas) {
     const endOffset = endOffsets.get(keyOf(replica))
-    // A log that fails has stopped the node already, and a log that is being deleted needs no more of this.
+    // Errors can be ignored: either the disk failed, which stops the node, or the log is being deleted.
     if (endOffset !== undefined && replica.isServing) replica.log.closeSegmentBelow(endOffset).catch(() => {})
   }
 }
 
-/** @returns false if the records may not be deleted, or could not be */
+/** Advances the log start offset to `endOffset`. @returns false if the deletion is not allowed, or failed */
 async function shorten(
   broker: Broker,
   { log: replica, endOffset, takesUnread }: Deletion<LocalReplica>,
@@ -83,7 +84,7 @@ async function shorten(
   const { topic, partition, log } = replica
   const read = readLogOf(replica, positions)
   if (endOffset > deletableEndOffset(read, { takesUnread, wallTime: clock.wallTime() })) return false
-  // The warning comes first, so that no crash can suppress it.
+  // Log the warning before deleting, so that a crash cannot leave the loss unreported.
   const losses = lossesOf(read.positions, { fromOffset: log.nextLogStartOffset, endOffset })
   for (const { groupId, recordCount } of losses) {
     const group = groupId ?? (positions === undefined ? '(not known: a coordinator does not respond)' : '(none has committed an offset)')

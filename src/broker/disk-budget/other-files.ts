@@ -1,10 +1,10 @@
-// Measures the files of a data directory that are no segments of open logs. Logs know their own size, so their folders are not read.
+// Measures all files of the data directory except the segments of open logs. Open logs track their own size.
 import type { DirectoryEntry, Disk } from '../../env/env.ts'
 import { listIfThere, sizeOfEntry } from '../../log/directory/set-aside.ts'
 import type { Usage } from './plan.ts'
 
 export interface OtherFiles extends Omit<Usage, 'logs'> {
-  /** The part of `strayBytes` in `logs/deleted`. */
+  /** Bytes in `logs/deleted`. They are included in `strayBytes`. */
   readonly deletedBytes: number
 }
 

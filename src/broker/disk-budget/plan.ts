@@ -1,50 +1,52 @@
-// The decision of a node with a disk budget: which records go next, how many bytes the leaders may still append, and when writes are
-// refused. A core: no I/O, no clock. disk-budget.ts calls it once a round. The same facts lead to the same plan, so a deletion that is
-// planned again before it has taken effect deletes nothing more.
-// - Whole segments go, the oldest first, across all topics. Read ones go as soon as less than the headroom is free.
-// - Archived segments of topics with tiered storage go before all others, and from this disk alone. No other segment of such a topic goes.
-// - An open segment is neither archived nor compacted. So one from before the budget is closed, and the leader of a tiered log, which may
-//   have no budget, is asked to close its own.
-// - Unread ones go only under the policy `delete`, when no read one is left and less than half of the headroom is free.
-// - While the cleaner is at work, nothing unread goes and nothing is refused.
-// - Writes are refused only when nothing is free and nothing can go. Until then they wait for the next round.
-// - While a coordinator or a leader gives no answer, read records may be left, and closed segments may be about to be archived. For
-//   DOUBT_MS nothing unread goes and nothing is refused.
+// Plans one round of a disk budget: which segments to delete, how many bytes leaders may append, and whether to refuse writes.
+// Pure: no I/O, no clock. The same input gives the same plan, so planning again before a deletion takes effect deletes nothing extra.
+//
+// When free space falls below `headroomBytes`, whole segments are deleted across all topics, oldest first, in this order:
+// 1. Local copies of archived segments of tiered topics. Other segments of tiered topics are never deleted.
+// 2. Segments that all groups have read.
+// 3. Unread segments, only with the policy `delete`, and only until half of `headroomBytes` is free.
+// Example: the headroom is 100 MB, and 30 MB are free. A log has segments of 20 MB at offsets 0, 100 and 200, and the slowest group is at
+// 150. Segment 0 is deleted. Segment 100 is partly unread and stays under either policy, because 50 MB are now free.
+//
+// Writes are refused only if no space is free and nothing can be deleted. Until then they wait for the next round.
+// Step 3 and refusals are postponed while the cleaner runs. They are also postponed for up to GRACE_MS while a coordinator or leader does
+// not respond, or while closed segments wait to be archived.
+// An active segment cannot be archived or compacted. So an oversized one is rolled, and the leader of a tiered log is asked to roll too.
 import { DISK_BUDGET } from '../../limits/budgets.ts'
 import { type Blockage, blockageOf } from './blockage.ts'
 import type { BudgetSettings } from './settings.ts'
 import { deletableEndOffset, type ReadLog } from './unread.ts'
 
-/** This node's copy of a partition. */
+/** A local replica's log, with the properties that the disk budget needs. */
 export interface BudgetLog extends ReadLog {
-  /** False for compacted and internal topics, which are counted and left alone, and for those with tiered storage. */
+  /** Whether the budget may delete records. False for compacted, internal and tiered topics, whose size still counts. */
   readonly isDeletable: boolean
   readonly isCompacted?: boolean | undefined
-  /** Set for a topic with tiered storage: segments that end here or before may leave the disk. */
+  /** Only for tiered topics: segments that end at or below this offset are archived, and may be deleted locally. */
   readonly archivedOffset?: number | undefined
   /** The partition has no leader, or its leader did not carry out the last deletion. */
   readonly isStuck: boolean
   /** The oldest open transaction. */
   readonly transaction?: { readonly producerId: number; readonly firstOffset: number } | undefined
-  /** Set if the slowest group stands right before aborted transactions: the offset after them. */
+  /** If the slowest group's next records belong to aborted transactions: the offset after those transactions. */
   readonly abortedEndOffset?: number | undefined
 }
 
 export interface Usage<L extends BudgetLog = BudgetLog> {
   readonly logs: readonly L[]
-  /** The databases, the reserve and all other files outside `logs`. */
+  /** Size of all files outside `logs`, such as the databases and the `reserve` file. */
   readonly ownBytes: number
-  /** Files in `logs` that are no segments of open logs: those that are set aside or wait for their deletion. */
+  /** Size of the files in `logs` that belong to no open log: those that recovery has set aside, or that wait for deletion. */
   readonly strayBytes: number
 }
 
 export interface BudgetState {
   readonly settings: BudgetSettings
-  /** Since when answers are missing, in every round that needed them. Undefined: none was missing lately. */
+  /** When the budget began waiting for a coordinator, a leader or the archive (see GRACE_MS). Undefined if it is not waiting. */
   doubtSinceMs: number | undefined
 }
 
-/** The leader is to move the start of the log to `endOffset`. */
+/** A planned deletion of a log's records below `endOffset`. */
 export interface Deletion<L> {
   readonly log: L
   readonly endOffset: number
@@ -55,44 +57,44 @@ export interface Plan<L> {
   readonly deletions: readonly Deletion<L>[]
   /** Archived segments that this node removes from its own disk. */
   readonly localDeletions: readonly Deletion<L>[]
-  /** The leader is to close its segment with the records before `endOffset`, so that the archive takes them. */
+  /** Logs whose leader should roll its active segment, so that the records below `endOffset` can be archived. */
   readonly closings: readonly { readonly log: L; readonly endOffset: number }[]
-  /** Bytes that each broker may append to partitions with a copy on this node, until the next plan. 0: its writes wait. */
+  /** Bytes that each broker may append to partitions with a replica on this node, until the next plan. If 0, writes wait. */
   readonly grantBytes: number
-  /** Why writes are refused; undefined: they are not. */
+  /** The reason why writes are refused; undefined if they are accepted. */
   readonly full: Blockage<L> | undefined
-  /** Bytes that this node may still copy from leaders. They run out only if a leader does not keep to its grant. */
+  /** Bytes that this node may still replicate as a follower. They run out only if a leader appends more than it was granted. */
   readonly copyBytes: number
-  /** Segments close at this size. */
+  /** Logs roll a new segment at this size. */
   readonly segmentBytes: number
   /** Time until the next round, unless appends use up the grants earlier. */
   readonly pauseMs: number
 }
 
-/** A segment that could go, with all segments before it. */
+/** A segment that could be deleted, together with all earlier segments of its log. */
 export interface Candidate<L> extends Deletion<L> {
   readonly sizeBytes: number
-  /** The time of the newest record up to the segment's end. */
+  /** The largest record timestamp in this segment and all earlier ones. */
   readonly timestamp: number
 }
 
-/** Longer than the election of a new coordinator or leader. */
+/** How long to wait for an unresponsive coordinator or leader before deleting unread records or refusing writes. Covers an election. */
 const DOUBT_MS = 4000
-/** An old doubt ends in a round that needs no answers, so that a later election gets its own DOUBT_MS. */
+/** After this long, a round that waits for nothing resets `waitingSinceMs`, so that a later election gets the full GRACE_MS. */
 const OLD_DOUBT_MS = 30_000
 const PAUSE_MS = { deleting: 25, full: 250, calm: 1000 }
-/** Partly read segments take at most about one part in this many of the budget, however many logs there are. */
+/** Segments are sized so that each log can have this many. Partly read segments then take at most about 1/8 of the budget. */
 const SEGMENTS_PER_LOG = 8
 const LEAST_SEGMENT_BYTES = 16 * 1024
 /** A file system gives whole blocks to each file and folder. */
 const BLOCK_BYTES = 4096
 
 interface Round {
-  /** Brokers that may lead partitions of this node. */
+  /** Number of brokers that may lead this node's partitions. The free space is divided among them. */
   readonly brokerCount: number
-  /** Compaction or the removal of files is under way, and may free space. */
+  /** Compaction or the removal of files is in progress, and may free space. */
   readonly isCleaning: boolean
-  /** Monotonic. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: number
   /** Milliseconds since 1970. */
   readonly wallTime: number
@@ -122,7 +124,7 @@ export function decide<L extends BudgetLog>(
   const waits = isCleaning || ((hasDoubt || awaitsArchive) && now - state.doubtSinceMs! < DOUBT_MS)
   const unread = take(waits ? [] : candidates.unread, headroomBytes / 2 - freeBytes - freedBytes)
 
-  // Leaders may use the rest of their last grant until the new one arrives. With half of the free bytes each, the two fit together.
+  // Grant only half of the free bytes: leaders may still use the rest of their previous grant until this one arrives.
   const grantBytes = Math.max(0, Math.floor(freeBytes / 2 / brokerCount))
   const isFreeing = freedBytes + unread.freedBytes > 0
   const isFull = grantBytes === 0 && !isFreeing && !waits
@@ -139,12 +141,12 @@ export function decide<L extends BudgetLog>(
   }
 }
 
-/** Whether records are to be deleted. Only then does `decide` need the positions of groups. */
+/** Whether free space is low enough to start deleting records. Only then does `decide` need the groups' offsets. */
 export function isShort(settings: BudgetSettings, usage: Usage): boolean {
   return freeBytesOf(settings, usage) < settings.headroomBytes
 }
 
-/** The tiered and compacted logs whose open segment is larger than the budget lets one grow. Closing it can free space. */
+/** Returns the tiered and compacted logs whose active segment exceeds the budget's segment size. Rolling it lets space be freed. */
 export function oversizedOf<L extends BudgetLog>(settings: BudgetSettings, usage: Usage<L>): L[] {
   const segmentBytes = segmentBytesOf(settings, usage)
   const canShrink = (log: L) => log.archivedOffset !== undefined || log.isCompacted === true
@@ -155,12 +157,12 @@ export function usedBytesOf({ logs, ownBytes, strayBytes }: Usage): number {
   return logs.reduce((sum, log) => sum + bytesOf(log), ownBytes + strayBytes)
 }
 
-/** With the log's folder and the file that names its topic. */
+/** Estimates a log's disk usage, including partly used blocks, its folder, and the file that identifies its topic. */
 export function bytesOf({ segments }: ReadLog): number {
   return segments.length === 0 ? 0 : segments.reduce((sum, { sizeBytes }) => sum + sizeBytes + BLOCK_BYTES / 2, 2 * BLOCK_BYTES)
 }
 
-/** The segments that may go, in the order in which they do. */
+/** Returns the segments that may be deleted, oldest first, split into read and unread. */
 export function candidatesOf<L extends BudgetLog>(
   logs: readonly L[],
   o: { readonly takesUnread: boolean; readonly wallTime: number },
@@ -169,7 +171,7 @@ export function candidatesOf<L extends BudgetLog>(
   return { read: all.filter(({ takesUnread }) => !takesUnread), unread: all.filter(({ takesUnread }) => takesUnread) }
 }
 
-/** The archived segments that may leave the disk, in the order in which they do. */
+/** Returns the archived segments whose local copy may be deleted, oldest first. */
 export function archivedOf<L extends BudgetLog>(logs: readonly L[]): Candidate<L>[] {
   return oldestFirst(logs, ({ archivedOffset = -1 }) => [archivedOffset, archivedOffset])
 }
@@ -178,7 +180,7 @@ function isBeingArchived({ archivedOffset, segments }: BudgetLog): boolean {
   return archivedOffset !== undefined && segments.length > 1 && segments.at(-2)!.endOffset > archivedOffset
 }
 
-/** The last segment of a log stands for those before it. */
+/** Keeps only the last deletion of each log, since it includes all earlier segments. */
 function lastOfEachLog<L>(deletions: readonly Deletion<L>[]): Deletion<L>[] {
   return [...new Map(deletions.map(deletion => [deletion.log, deletion])).values()]
 }
@@ -198,14 +200,14 @@ function oldestFirst<L extends BudgetLog>(logs: readonly L[], endsOf: (log: L) =
   return all.sort((a, b) => a.timestamp - b.timestamp)
 }
 
-/** Bytes that new records may still use; negative when the margin is in use. */
+/** Bytes that new records may still use. Negative if usage has grown into the safety margin. */
 function freeBytesOf({ budgetBytes, marginBytes, baseBytes }: BudgetSettings, usage: Usage): number {
   return budgetBytes - marginBytes - usedBytesOf(usage) - Math.max(0, baseBytes - usage.ownBytes)
 }
 
 /**
- * Takes segments until they free enough. The leader of a stuck log is asked again, for no more than if it were not stuck, and other
- * segments make up for it.
+ * Picks segments in order until they free `wantedBytes`. A stuck log (no leader, or its last deletion failed) is tried again, but its bytes
+ * do not count as freed, so segments of other logs are picked as well.
  */
 function take<L extends BudgetLog>(
   candidates: readonly Candidate<L>[],

@@ -1,7 +1,8 @@
-// The positions of all groups in some partitions. They are spread over the partitions of __consumer_offsets and __share_group_state, so the
-// leaders of all of these are asked. The result is complete and at most TIME.groupPositions old, or there is none: a broker that is
-// loading, may have lost its leadership, is slow, or does not know the message leaves all positions unknown.
-// A committed offset counts when it is durable, and that of a transaction only after its marker.
+// Collects the positions (committed offsets and share start offsets) of all groups in some topics, from the leaders of all partitions of
+// __consumer_offsets and __share_group_state.
+// The result is all or nothing, and at most TIME.groupPositions old. All positions are unknown if any coordinator is loading, is slow, may
+// have been replaced, or does not support the request.
+// A committed offset counts once it is durable. A transactional offset counts only after its commit marker.
 
 import { OFFSETS_TOPIC } from '../../coordinators/group/records.ts'
 import type { Shard } from '../../coordinators/group/shard.ts'
@@ -37,12 +38,12 @@ export const GROUP_POSITIONS = codecOfSchemas(QUESTION, ANSWER)
 type Question = ReturnType<typeof GROUP_POSITIONS.request.decode>
 type Answer = ReturnType<typeof GROUP_POSITIONS.response.decode>
 
-/** By `keyOf` of the partition. */
+/** The positions of all groups in each partition, keyed by `keyOf(partition)`. */
 export type Positions = ReadonlyMap<string, readonly GroupPosition[]>
 
 /** Clients commit this to say that they have no position. */
 const NO_OFFSET = -1
-/** Aborted transactions in a row that are looked up in one round. */
+/** Maximum number of lookups of consecutive aborted transactions, per log and round. */
 const MOST_ABORTED = 32
 const INCOMPLETE: Answer = { isComplete: false, positions: [], idleGroups: [] }
 
@@ -70,26 +71,27 @@ export async function askPositions(broker: Broker, replicas: readonly LocalRepli
   return answers.length === leaderIds.size && clock.now() <= dueMs ? joined(answers) : undefined
 }
 
-/** The replica's log as the rules of unread.ts see it now. */
+/** Combines a replica's offsets and segments with the groups' positions, as input for the functions of unread.ts. */
 export function readLogOf(replica: LocalReplica, all: Positions | undefined): ReadLog {
   const { logStartOffset, logEndOffset, segments, config } = replica.log
-  // A share group without a start offset may still begin with any record that is there, and has lost none.
+  // A share group without a start offset may still read any record, so treat it as being at the log start offset.
   const placed = (position: GroupPosition) => (position.offset < 0 ? { ...position, offset: logStartOffset } : position)
   const positions = all && (all.get(keyOf(replica)) ?? []).map(placed)
   const log = { logStartOffset, lastStableOffset: replica.lastStableOffset, segments, keepUnreadMs: config.keepUnreadMs, positions }
   if (replica.leader === undefined) {
-    // After a start a follower knows an old high watermark. Records that a group has read are below the leader's.
+    // A restarted follower has a stale high watermark. Records that groups have read must be committed, so use their position too.
     const readOffset = Math.min(slowestOf(positions)?.offset ?? 0, replica.log.firstUnstableOffset ?? logEndOffset)
     return { ...log, lastStableOffset: Math.max(log.lastStableOffset, readOffset) }
   }
-  // A position beyond the leader's end is one in other records, such as those before an unclean election. The group may start again.
+  // A position beyond the log end is stale, as after an unclean election. The group may reset to earliest, so assume it has read nothing.
   const checked = (position: GroupPosition) => (position.offset > logEndOffset ? { ...position, offset: logStartOffset } : position)
   return { ...log, positions: positions?.map(checked) }
 }
 
 /**
- * The offset after the aborted transactions before which the slowest group stands; undefined: there are none.
- * Their records stay unread: a group with read_uncommitted gets them, and any group would lose its place in the log with them.
+ * If the slowest group's next records belong to aborted transactions, returns the offset after them. Otherwise returns undefined.
+ * These records still count as unread: a read_uncommitted group would receive them, and deleting them would put any group's offset out of
+ * range.
  */
 export async function abortedEndOffset(replica: LocalReplica, all: Positions | undefined): Promise<number | undefined> {
   const read = readLogOf(replica, all)
@@ -98,7 +100,7 @@ export async function abortedEndOffset(replica: LocalReplica, all: Positions | u
   let offset = readEnd
   try {
     for (let count = 0; count < MOST_ABORTED && offset < read.lastStableOffset; count++) {
-      // The marker of a committed transaction may lie between.
+      // Look two offsets ahead, because a commit marker may come before the next aborted transaction.
       const aborted = await replica.log.abortedWithin({ startOffset: offset, endOffset: offset + 2 })
       if (aborted.length === 0) break
       offset = aborted.reduce((end, { lastOffset }) => Math.max(end, lastOffset + 1), offset)
@@ -121,7 +123,7 @@ function joined(answers: readonly Answer[]): Positions {
   return positions
 }
 
-/** Answers for the partitions of the two internal topics that the question names. */
+/** Returns the group positions that are stored in the requested partitions of __consumer_offsets and __share_group_state. */
 export async function answerPositions(
   { broker, shareStates }: { readonly broker: Broker; readonly shareStates: ShareCoordinator },
   { topics, offsetsPartitions, sharePartitions }: Question,
@@ -142,7 +144,7 @@ export async function answerPositions(
   }
 }
 
-/** @returns undefined unless all of them are loaded, and no other broker can be their coordinator */
+/** Returns the coordinator state of these partitions, or undefined if any is not loaded or may have moved to another broker. */
 function certainShards<S extends AnyShard>(runtime: CoordinatorRuntime<S>, partitions: readonly number[]): S[] | undefined {
   const shards: S[] = []
   for (const partition of partitions) {
@@ -153,7 +155,10 @@ function certainShards<S extends AnyShard>(runtime: CoordinatorRuntime<S>, parti
   return shards
 }
 
-/** Offsets of a deleted topic with the same name are left out. Those that an early release stored have no topic id. */
+/**
+ * Lists the committed offsets for these topics, skipping those of a deleted topic with the same name. Offsets that an early release stored
+ * have no topic id, and are included.
+ */
 function committedIn({ offsets }: Shard, idsByName: ReadonlyMap<string, string>): Answer['positions'] {
   return [...new Set(offsets.groupIds())].flatMap(groupId =>
     offsets.all(groupId).flatMap(({ topic, partitions }) => {

@@ -1,4 +1,4 @@
-// The state of a disk budget for people and monitors: what it holds, what goes next, and which groups hold it up. No I/O, no clock.
+// Builds the status report of a disk budget: its usage, the next segment to delete, and the groups that block deletion. No I/O.
 import type { DiskBudgetReport } from '../../metrics/node-report.ts'
 import type { Blockage } from './blockage.ts'
 import { archivedOf, type BudgetLog, bytesOf, candidatesOf, type Usage, usedBytesOf } from './plan.ts'
@@ -10,7 +10,7 @@ interface NamedLog extends BudgetLog {
   readonly partition: number
 }
 
-/** The longest list in a report. */
+/** Maximum number of entries in each list of a report. */
 const MOST_LISTED = 20
 
 /** @param o.wallTime  milliseconds since 1970 */
@@ -23,7 +23,7 @@ export function reportOf(
   const { read, unread } = candidatesOf(logs, { takesUnread: policy === 'delete', wallTime })
   const unreadBytes = new Map(logs.map(log => [log, sum(log.segments.map(({ sizeBytes }) => sizeBytes))]))
   for (const { log, sizeBytes } of read) unreadBytes.set(log, unreadBytes.get(log)! - sizeBytes)
-  // Archived segments may go like read ones, and the others of their topics stay like unread ones.
+  // For tiered topics, archived segments are reported as read (deletable), and all other segments as unread.
   const archived = archivedOf(usage.logs)
   const archivedBytes = sum(archived.map(({ sizeBytes }) => sizeBytes))
   const tieredBytes = sum(usage.logs.flatMap(log => (log.archivedOffset === undefined ? [] : log.segments.map(it => it.sizeBytes))))
@@ -50,7 +50,7 @@ export function fullOf(blockage: Blockage<NamedLog> | undefined): Pick<DiskBudge
   return { full: blockage.cause, fullAt: [{ topic: log.topic, partition: log.partition, offset, producerId }] }
 }
 
-/** The unread bytes of a partition count for its slowest group, unless that waits for an open transaction. */
+/** Attributes each partition's unread bytes to its slowest group, unless that group is blocked by an open transaction. */
 function holdersOf(unreadBytes: ReadonlyMap<NamedLog, number>): DiskBudgetReport['holders'] {
   const holders = new Map<string, { groupId: string | null; topic: string; bytes: number }>()
   for (const [{ topic, positions, transaction }, bytes] of unreadBytes) {

@@ -1,29 +1,29 @@
-// The sizes that follow from disk.budget. From the top of the budget down:
-//   margin     new records never use it. It is for commits, markers, metadata, compaction, and records that are under way
-//   headroom   read records are deleted to keep it free, so that writes need not wait for a deletion
-//   the rest   records, databases and the reserve
+// The sizes that are derived from disk.budget. The budget has three parts:
+//   margin     closed to new produce requests; kept for offset commits, markers, metadata, compaction, and records in flight
+//   headroom   kept free by deleting consumed records early, so that writes need not wait for a deletion
+//   the rest   records, databases and the `reserve` file
 import { type Config, ConfigError } from '../../config/config.ts'
 import type { Env } from '../../env/env.ts'
 import { DISK_BUDGET, MEMORY } from '../../limits/budgets.ts'
 import { parsePartOfDisk, sizeText } from '../../limits/sizes.ts'
 
 export interface BudgetSettings {
-  /** The most bytes in the data directory. */
+  /** Maximum size of the data directory. */
   readonly budgetBytes: number
   readonly marginBytes: number
   readonly headroomBytes: number
-  /** The part of the margin that a produce request may use once it is admitted, and the part for its last batch. */
+  /** How far a produce request that has started appending may run into the margin. Its last batch may add `maxBatchBytes`. */
   readonly overdraftBytes: number
   readonly maxBatchBytes: number
-  /** Set aside for the reserve and the databases, even while they are smaller: they grow without any new record. */
+  /** Space that is always counted for the `reserve` file and the databases, because the databases grow even without new records. */
   readonly baseBytes: number
-  /** The choice when nothing read is left: new records wait, or the oldest ones are deleted. */
+  /** The behaviour when only unread records are left: hold back new records, or delete the oldest unread ones. */
   readonly policy: Config['disk.budget.policy']
 }
 
-/** Neither margin nor headroom is larger, however large the budget is. */
+/** Upper limit for `marginBytes` and for `headroomBytes`, however large the budget is. */
 const MOST_SPARE_BYTES = 1024 ** 3
-/** The smallest budget is this many times message.max.bytes, so that `maxBatchBytes` admits such a batch. */
+/** A budget must hold this many times message.max.bytes, so that `maxBatchBytes` is at least message.max.bytes. */
 const LEAST_BATCH_COUNT = 16
 const MB = 1_000_000
 
@@ -35,7 +35,7 @@ export function budgetSettings(o: Pick<BudgetSettings, 'budgetBytes' | 'baseByte
 }
 
 /**
- * @param o.reserveBytes  size of the file `reserve`. A node without one has no databases on a real disk either
+ * @param o.reserveBytes  size of the file `reserve`. If 0, the node is not on a real disk, and no space is counted for databases
  * @returns undefined if the node has no budget
  * @throws ConfigError if the budget is too small to work
  */

@@ -1,11 +1,11 @@
-// Which records of a partition are read, and which may be deleted. A core: no I/O, no clock.
-// - A record is read when every group with a position in its partition has passed it. Without any position nothing is read.
-// - Positions that are not known for certain count as unread.
-// - retention.keep.unread: unread records stay for the groups that had a member within retention.keep.unread.ms. Without any position
-//   they stay for that long, for a first group.
+// Decides which records of a partition count as read, and which may be deleted. Pure: no I/O, no clock.
+// - A record is read when every group with an offset in its partition has passed it. With groups at 40 and 70, offsets 0-39 are read.
+// - If no group has an offset, or the offsets are unknown, nothing counts as read.
+// - retention.keep.unread keeps unread records for groups that were active within retention.keep.unread.ms. If the group at 40 has been
+//   idle for longer, records are kept from 70 on. If there is no group yet, records are kept until they are that old.
 import type { RetainedSegment } from '../../log/retention.ts'
 
-/** The offset from which a group goes on: its committed offset, or the start offset of a share group. */
+/** The next offset that a group will read: its committed offset, or the start offset of a share group. */
 export interface GroupPosition {
   readonly groupId: string
   readonly offset: number
@@ -16,16 +16,16 @@ export interface GroupPosition {
 /** A partition's log with the groups that read it. */
 export interface ReadLog {
   readonly logStartOffset: number
-  /** No record from here on is deleted: it is not replicated yet, or a transaction is open. */
+  /** Records at or above this offset are never deleted: they are not fully replicated, or a transaction is open. */
   readonly lastStableOffset: number
   readonly segments: readonly RetainedSegment[]
-  /** -1 unless the topic has retention.keep.unread. */
+  /** The topic's retention.keep.unread.ms; -1 if retention.keep.unread is off. */
   readonly keepUnreadMs: number
-  /** Undefined: they are not known. */
+  /** The positions of all groups in this partition; undefined if they could not be fetched. */
   readonly positions: readonly GroupPosition[] | undefined
 }
 
-/** Records of a group that were deleted, or are about to be. */
+/** The number of records that a group loses because they are deleted before it has read them. */
 export interface Loss {
   /** Null: no group has a position in the partition, or the positions are not known. */
   readonly groupId: string | null
@@ -39,13 +39,13 @@ export function slowestOf(positions: readonly GroupPosition[] | undefined): Grou
   return slowest
 }
 
-/** Records below the result are read, or deleted already. */
+/** Returns the offset below which every record has been read by all groups, or is already deleted. */
 export function readEndOffset({ logStartOffset, lastStableOffset, positions }: ReadLog): number {
   return Math.max(logStartOffset, Math.min(slowestOf(positions)?.offset ?? 0, lastStableOffset))
 }
 
 /**
- * Records from the result on stay because of retention.keep.unread; Infinity: none do.
+ * Returns the first offset that retention.keep.unread protects from deletion, or Infinity if it protects none.
  * @param wallTime  milliseconds since 1970
  */
 export function firstKeptOffset({ logStartOffset, segments, keepUnreadMs, positions }: ReadLog, wallTime: number): number {
@@ -58,13 +58,13 @@ export function firstKeptOffset({ logStartOffset, segments, keepUnreadMs, positi
   return Math.max(logStartOffset, offset ?? Number.POSITIVE_INFINITY)
 }
 
-/** A disk budget may delete the records below the result. */
+/** Returns the offset below which a disk budget may delete records. */
 export function deletableEndOffset(log: ReadLog, o: { readonly takesUnread: boolean; readonly wallTime: number }): number {
   const readEnd = readEndOffset(log)
   return o.takesUnread ? Math.max(readEnd, Math.min(log.lastStableOffset, firstKeptOffset(log, o.wallTime))) : readEnd
 }
 
-/** The losses if the records from `fromOffset` up to `endOffset` are deleted. Markers of transactions count as records. */
+/** Counts the unread records that each group loses if [fromOffset, endOffset) is deleted. Transaction markers count as records. */
 export function lossesOf(positions: ReadLog['positions'], o: { readonly fromOffset: number; readonly endOffset: number }): Loss[] {
   const readers = positions === undefined || positions.length === 0 ? [{ groupId: null, offset: 0 }] : positions
   return readers

@@ -1,14 +1,15 @@
-// Memory budget of this node for fetched bytes. A request of a hundred bytes can ask for 50 MiB, and its client may never read the answer.
+// Memory budget of this node for fetched bytes. A request of a hundred bytes can ask for 50 MiB, and its client may never read the
+// response.
 // - one fetch request may use half of the budget that is left
 // - when the budget is used up, a fetch request still gets one batch, so that every consumer makes progress
-// - when these single batches have filled a second budget, requests wait for their maxWaitMs and return nothing; consumers ask again
+// - when these single batches reach a second, hard limit, requests wait for their maxWaitMs and return nothing; consumers ask again
 // - connections that read nothing while the budget is used up are closed (src/net/kafka/server.ts)
-// The partitions that parked fetch requests watch have a limit here too: a small request may watch the 100,000 partitions of its session.
+// The number of partitions that waiting fetches watch is limited too, since a tiny incremental fetch can watch 100,000 partitions.
 import { COUNTS, type MemoryLimit, memoryFor } from '../../limits/budgets.ts'
 
 /** Most bytes that one read of a partition returns, except for a single larger batch (src/log/segments/read-segment.ts). */
 const LARGEST_READ_BYTES = 4 * 1024 * 1024
-/** A request for at most this many partitions may always park. */
+/** A fetch of at most this many partitions may always wait, even if the node's limit on watched partitions is reached. */
 const FEW_WATCHES = 100
 
 export class AnswerMemory {
@@ -19,7 +20,7 @@ export class AnswerMemory {
   #watches = 0
 
   /**
-   * @param unsentBytes  size of the answers that clients have not read yet
+   * @param unsentBytes  size of the responses that clients have not read yet
    * @param limits  memory limit of the process
    */
   constructor(unsentBytes: () => number, limits: MemoryLimit = {}) {
@@ -38,17 +39,17 @@ export class AnswerMemory {
     return this.#readBytes + this.#unsentBytes() < this.#hardLimitBytes
   }
 
-  /** @param maxBytes  the most that the answer to the request may hold */
+  /** Creates the read budget of one fetch request. @param maxBytes  the size limit of its response */
   budgetFor(maxBytes: number): ReadBudget {
     return new ReadBudget(this, maxBytes)
   }
 
-  /** For `ReadBudget`. @param bytes  negative when they are given back */
+  /** Called by `ReadBudget` to account for memory. @param bytes  positive to reserve, negative to release */
   add(bytes: number): void {
     this.#readBytes += bytes
   }
 
-  /** Call it before a fetch request parks. @returns false when it must be answered at once */
+  /** Registers the partitions that a fetch wants to wait on. @returns false if there are too many, and the fetch must respond now */
   watch(count: number): boolean {
     if (count > FEW_WATCHES && this.#watches + count > COUNTS.awaitedPartitions.size) return false
     this.#watches += count
@@ -60,15 +61,15 @@ export class AnswerMemory {
   }
 }
 
-/** The bytes that one Fetch or ShareFetch may still read: by the limit of its answer, and by the memory of the node. */
+/** Tracks how many bytes one Fetch or ShareFetch may still read, given its maxBytes and the node's free memory. */
 export class ReadBudget {
   readonly #memory: AnswerMemory
   readonly #maxBytes: number
-  /** Bytes of the reads that have ended. */
+  /** Bytes that completed reads have added to the response. */
   #answerBytes = 0
-  /** The same, with the reservations of reads that are under way. */
+  /** Bytes of completed reads, plus the bytes reserved for reads in progress. */
   #heldBytes = 0
-  /** Number of calls of `giveBack`. Reads that began before the last one do not count any more. */
+  /** Incremented by `release`, so that a read that started before the release is ignored when it completes. */
   #round = 0
 
   constructor(memory: AnswerMemory, maxBytes: number) {
@@ -80,7 +81,7 @@ export class ReadBudget {
     return this.#answerBytes
   }
 
-  /** Bytes that the answer may still take. Negative after a first batch that exceeds the limit. */
+  /** Bytes that the response may still take. Negative after a first batch that exceeds the limit. */
   get answerLeftBytes(): number {
     return this.#maxBytes - this.#answerBytes
   }
@@ -95,12 +96,12 @@ export class ReadBudget {
     return Math.max(0, Math.min(this.answerLeftBytes, this.memoryLeftBytes))
   }
 
-  /** Whether the first read of the answer may return one batch beyond its limit. */
+  /** Whether the first read of the response may return one batch beyond its limit. */
   get allowsOneBatch(): boolean {
     return this.#memory.allowsOneBatch
   }
 
-  /** Reserves memory for a read. @returns a function to call with the number of bytes that go into the answer */
+  /** Reserves memory for a read. @returns a function to call with the number of bytes that go into the response */
   reserve(maxBytes: number): (broughtBytes: number) => void {
     const reserved = Math.min(maxBytes, LARGEST_READ_BYTES)
     this.#hold(reserved)
@@ -112,7 +113,7 @@ export class ReadBudget {
     }
   }
 
-  /** Releases everything, also the reservations of reads that are not finished. The answer is empty again. */
+  /** Releases everything, also the reservations of reads that are not finished. The response is empty again. */
   giveBack(): void {
     this.#round++
     this.#answerBytes = 0

@@ -1,7 +1,7 @@
 // Fetch sessions remember the partitions that a client fetches, so that requests name only changes, and the offsets it was sent, so that
-// answers leave out partitions that have not changed.
-// Facts: KIP-227; org.apache.kafka.server.{FetchManager,FetchSession,FetchContext}. Epoch -1 means no session, 0 opens one, and n is the
-// n-th incremental fetch of a session. A session begins with its first answer, not with its first request.
+// responses leave out partitions that have not changed.
+// Sources: KIP-227; org.apache.kafka.server.{FetchManager,FetchSession,FetchContext}. Epoch -1 means no session, 0 opens one, and n is the
+// n-th incremental fetch of a session. A session begins with its first response, not with its first request.
 // We differ from Kafka: there is one cache instead of shards, and a full cache finds the session to evict by a scan.
 
 import { nextSessionEpoch } from '../../protocol/api/01-fetch.ts'
@@ -21,12 +21,12 @@ export interface RequestedPartition {
 export interface FetchTarget {
   readonly topic: string
   readonly topicId: Uuid
-  /** The name that the topic id had when it was last found. A session keeps it when the topic is deleted. */
+  /** The name that `topicId` last resolved to. It stays in the session after the topic is deleted. */
   topicName?: string | undefined
   requested: RequestedPartition
 }
 
-/** The part of a partition's answer that decides whether an incremental answer must mention it. */
+/** The part of a partition's response that decides whether an incremental response must mention it. */
 export interface FetchAnswer {
   readonly errorCode: number
   readonly highWatermark: number
@@ -44,19 +44,19 @@ export interface FetchSessionRequest {
   readonly forgotten: readonly { readonly topic: string; readonly topicId: Uuid; readonly partition: number }[]
 }
 
-/** The relation of one fetch request to its session. `refused`: the whole answer is `errorCode`, and nothing is read. */
+/** How a fetch request uses its session. If `kind` is `refused`, nothing is read, and the response has only `errorCode`. */
 export interface FetchContext {
   readonly kind: 'sessionless' | 'full' | 'incremental' | 'refused'
   readonly errorCode: number
   readonly targets: readonly FetchTarget[]
   readonly session: FetchSession | undefined
   readonly usesTopicIds: boolean
-  /** The session must still have this epoch when the answer is sent. */
+  /** The session must still have this epoch when the response is sent. */
   readonly nextEpoch: number
 }
 
 interface CachedTarget extends FetchTarget {
-  /** As sent to the client last; -1 after an error, so that the next answer names the partition again. */
+  /** The high watermark last sent to the client. -1 after an error, so that the next response includes the partition again. */
   highWatermark: number
   logStartOffset: number
 }
@@ -68,7 +68,7 @@ interface FetchSession {
   lastUsedAtMs: number
   /** The next request must have this epoch. */
   epoch: number
-  /** In the order of reading. A partition that returned records moves to the end. */
+  /** The session's partitions in read order. For fairness, a partition that returned records moves to the end. */
   readonly targets: Map<string, CachedTarget>
 }
 
@@ -124,9 +124,9 @@ export class FetchSessions {
   }
 
   /**
-   * Ends a fetch request. Answers that have not changed are left out of an incremental fetch.
-   * @param answers  one for each target, in order
-   * @returns the session id, and the positions of the answers to send
+   * Updates the session with the results of a fetch. An incremental response omits partitions that have not changed.
+   * @param responses  one for each partition in `context.targets`, in the same order
+   * @returns the session id, and the indexes of the partition responses to send
    */
   finish<A extends FetchAnswer>(
     context: FetchContext,

@@ -4,13 +4,16 @@ import { countLags, type LagLimits } from '../../metrics/lag.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 
-/** The offset from which a group goes on, in a partition of this broker. */
+/** The next offset that a group will read, in a partition on this broker. */
 export interface LocalPosition {
   readonly replica: LocalReplica
   readonly offset: number
 }
 
-/** @param mayRead  asked before each read. After false, the remaining offsets count as records */
+/**
+ * Counts the records after each position.
+ * @param mayRead  called before each log read. Once it returns false, each remaining offset is assumed to be one record
+ */
 export function localLags(
   positions: readonly LocalPosition[],
   limits: LagLimits,
@@ -24,7 +27,7 @@ export function localLags(
   return countLags(
     backlogs,
     async ({ log, endOffset }, { offset, maxBytes }, take) => {
-      // Remote records are not loaded for a count.
+      // Do not download remote segments just to count lag.
       if (!(await mayRead()) || offset < log.localStartOffset) return
       try {
         const { chunks, bufferRefs = [] } = await log.read({ offset, endOffset, maxBytes, minOneBatch: true, withEmpty: true })

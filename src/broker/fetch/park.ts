@@ -1,5 +1,5 @@
-// The one way in which Fetch and ShareFetch wait for records: read the partitions, park, and read again. A parked request holds no
-// memory for its answer.
+// Long polling for Fetch and ShareFetch: read the partitions, "park" the request if there is too little data (like Kafka's purgatory), and
+// read again. A parked request holds no memory for its response.
 import { nextTurn } from '../../env/env.ts'
 import { type FetchWatch, ParkedFetch } from '../../replication/purgatory.ts'
 import type { Broker } from '../broker.ts'
@@ -7,8 +7,9 @@ import type { RequestContext } from '../handler.ts'
 import type { ReadBudget } from './answer-memory.ts'
 
 /**
- * - read again: enough bytes may be there, or a partition has changed
- * - answer now: the request may not wait any longer. Its time is over, the broker closes, or too many partitions are awaited
+ * Why a parked fetch stopped waiting:
+ * - read again: enough bytes may be available, or a partition has changed
+ * - respond now: maxWaitMs has passed, the broker is closing, or too many partitions are being watched
  * - gone: the client has closed the connection
  */
 export type AfterParking = 'read again' | 'answer now' | 'gone'
@@ -30,7 +31,7 @@ export interface FetchLimits {
 /** Why a request reads its partitions. */
 export type Occasion = 'first read' | Exclude<AfterParking, 'gone'>
 
-/** The result of one read: the answer, or what the request waits for. On the occasion `answer now` it must be the answer. */
+/** The result of one read: the response, or the conditions to wait for. After `respond now` it must be the response. */
 export type ReadResult<Answer> = { readonly answer: Answer } | Parking
 
 /** The limits of a request, lowered to those of the broker and of the client's quota. */
@@ -39,7 +40,7 @@ export function limitsOf({ config }: Broker, request: FetchLimits, { allowance }
   return { minBytes: Math.min(request.minBytes, maxBytes), maxBytes, maxWaitMs: request.maxWaitMs }
 }
 
-/** Reads and parks in turns. Each read begins with a whole budget. @returns undefined when the client has gone */
+/** Alternates between reading and waiting until `read` returns a response. @returns undefined if the client has disconnected */
 export async function readOrPark<Answer>(
   broker: Broker,
   { minBytes, maxBytes, maxWaitMs }: FetchLimits,
@@ -61,7 +62,7 @@ export async function readOrPark<Answer>(
   }
 }
 
-/** Never settles within the current turn of the event loop, so a request that parks again and again holds up no other one. */
+/** Waits for records or a timeout. Always yields to the event loop, so a request that parks repeatedly cannot starve other requests. */
 export async function park(broker: Broker, parking: Parking, { connection }: Pick<RequestContext, 'connection'>): Promise<AfterParking> {
   const { env, answerMemory } = broker
   const { watches, maxWaitMs } = parking

@@ -1,7 +1,8 @@
-// Reads all partitions of a Fetch request once, in order. Each partition passes three functions: `checkPartition`, `beginRead`, `endRead`.
-// Records that are in memory are read without a promise. Several files are read at the same time; the limits count the most that these
-// reads may return. Remote records that are not in memory are only asked for, and left to a later pass.
-// The rules of the answer are in src/broker/api/01-fetch.ts.
+// Reads each partition of a Fetch request once, in order, through `checkPartition`, `beginRead` and `endRead`.
+// - Records in memory are read synchronously.
+// - Several files are read concurrently. Until a read completes, its maximum size counts against the limits.
+// - For remote records, only the download is started. A later pass returns them.
+// The protocol rules are in src/broker/api/01-fetch.ts.
 import { type ReadMemory, releaseAll } from '../../limits/read-memory.ts'
 import type { LogSlice } from '../../log/batches/walk.ts'
 import type { RemoteLoad } from '../../log/remote/remote-log.ts'
@@ -28,7 +29,7 @@ import type { ReadBudget } from './answer-memory.ts'
 import type { FetchContext, FetchTarget, RequestedPartition } from './fetch-sessions.ts'
 import { readReplicaFor } from './read-replica.ts'
 
-/** When the node has less memory left for an answer, it gets no further partition: many small reads cost more than they bring. */
+/** If less memory than this is left for a response, no further partitions are read, because many small reads are inefficient. */
 const SMALL_READ_BYTES = 512 * 1024
 /** Most reads of segment files at the same time for one request. */
 const READS_AT_ONCE = 4
@@ -40,14 +41,17 @@ export interface PartitionRead {
   lastStableOffset: number
   logStartOffset: number
   recordsBytes: number
-  /** Counts towards minBytes. When more records follow, this is the client's limit, which whole batches rarely fill exactly. */
+  /**
+   * The bytes that count towards minBytes. If the log has more records than were read, this is at least partitionMaxBytes, because whole
+   * batches rarely fill that limit exactly.
+   */
   availableBytes: number
   preferredReadReplica: number
   diverges: boolean
-  /** The records are remote, and are being loaded; or `errorCode` says that they could not be. */
+  /** True if the records are in remote storage and still loading, or if loading them failed (see `errorCode`). */
   awaitsRemote: boolean
   chunks: readonly Buffer[]
-  /** Leases on the memory of `chunks`. */
+  /** References to the pooled buffers that hold `chunks`. */
   bufferRefs: readonly Releasable[] | undefined
   /** Only for read_committed: aborted transactions that may have records in `chunks`. */
   abortedTransactions: readonly AbortedTransaction[]
@@ -56,15 +60,15 @@ export interface PartitionRead {
   currentLeader: { leaderId: number; leaderEpoch: number } | undefined
 }
 
-/** A request, and the facts about its client that decide what it may read. */
+/** A fetch request, with the client's settings that determine which records it may read. */
 export interface Reader {
   readonly broker: Broker
   readonly session: FetchContext
   readonly context: RequestContext
   readonly rackId: string
-  /** Whether it may read from a follower. */
+  /** Whether the client may fetch from a follower (KIP-392). */
   readonly mayFollow: boolean
-  /** It reads up to the last stable offset (read_committed). */
+  /** True for read_committed: the client reads only up to the last stable offset. */
   readonly isCommitted: boolean
 }
 
@@ -72,14 +76,17 @@ export interface Reader {
 export interface Pass {
   readonly reader: Reader
   readonly budget: ReadBudget
-  /** One for each target of the session. */
+  /** One result for each partition of the fetch session, in the same order. */
   readonly reads: PartitionRead[]
-  /** Each partition as this reader sees it, and its visible bytes before the read. Complete unless a partition has an error. */
+  /**
+   * For each partition, the source to watch if the fetch must wait. `visibleBytes` has the source's byte count before the read. A partition
+   * with an error may be missing from both arrays.
+   */
   readonly sources: FetchSource[]
   readonly visibleBytes: number[]
   /** Reads of files that nobody has awaited yet, the oldest first. */
   readonly underWay: { readonly maxBytes: number; readonly ended: Promise<void> }[]
-  /** Loads of remote records that partitions wait for. */
+  /** Downloads from remote storage that this request waits for. */
   readonly loads: RemoteLoad[]
 }
 
@@ -101,8 +108,8 @@ export async function readPartitions(reader: Reader, budget: ReadBudget): Promis
 }
 
 /**
- * Whether the client is answered at once: it names no partition, has enough bytes, or must hear of an error or another replica. An error
- * of the remote store can wait: clients ask again without a pause.
+ * Whether to respond without waiting: the request has no partitions, has minBytes, or has an error, a divergence or a preferred replica to
+ * report. A remote storage error does not end the wait, because clients would retry in a tight loop.
  */
 export function isEnough({ reads }: Pass, minBytes: number): boolean {
   let availableBytes = 0
@@ -113,14 +120,15 @@ export function isEnough({ reads }: Pass, minBytes: number): boolean {
   return reads.length === 0 || availableBytes >= minBytes
 }
 
-/** Whether the consumer gives up its position after this result. */
+/** Whether this result makes the consumer reset or rewind its position. */
 export function costsPosition({ errorCode, diverges }: PartitionRead): boolean {
   return errorCode === OFFSET_OUT_OF_RANGE || diverges
 }
 
 /**
- * Replaces each result that costs a position by NOT_LEADER_OR_FOLLOWER, unless this broker is certain to lead. The exception is
- * OFFSET_OUT_OF_RANGE from a follower to a consumer that names the leader epoch: it knows who leads, and asks there next (KIP-392).
+ * Replaces OFFSET_OUT_OF_RANGE and diverging epochs with NOT_LEADER_OR_FOLLOWER, unless this broker can confirm that it is the leader.
+ * A follower with a valid lease may still return OFFSET_OUT_OF_RANGE if the consumer sent a leader epoch: such a consumer checks with the
+ * leader before it resets its position (KIP-392).
  */
 export async function protectPositions({ reader, reads }: Pass): Promise<void> {
   const proof = new LeadershipProof(reader.broker)
@@ -133,12 +141,12 @@ export async function protectPositions({ reader, reads }: Pass): Promise<void> {
       (replica.leader === undefined
         ? target.requested.currentLeaderEpoch >= 0 && !reads[i]!.diverges && !replica.isLeaseOver
         : await proof.holdsFor(replica))
-    // The log may have changed since the pass.
+    // Check the partition again, because its log may have changed while leadership was being confirmed.
     reads[i] = (isCertain ? causeOf(reader, target) : undefined) ?? refusal(reader, target, NOT_LEADER_OR_FOLLOWER)
   }
 }
 
-/** The partitions to wait for. Only for a pass that is not enough. */
+/** Returns the partitions to watch while the fetch waits. Call it only if `isEnough` returned false. */
 export function watchesOf({ reader, reads, sources, visibleBytes }: Pass): FetchWatch[] {
   return sources.map((source, i) => ({
     source,
@@ -148,7 +156,7 @@ export function watchesOf({ reader, reads, sources, visibleBytes }: Pass): Fetch
   }))
 }
 
-/** Leases on the memory that the answer refers to. */
+/** Returns the references to all pooled buffers that hold the response's records. */
 export function bufferRefsOf({ reads }: Pass): Releasable[] {
   const bufferRefs: Releasable[] = []
   for (const found of reads) if (found.bufferRefs !== undefined) bufferRefs.push(...found.bufferRefs)
@@ -175,7 +183,7 @@ function checkPartition({ reader, reads, sources, visibleBytes }: Pass, target: 
   return mustBeHeard(found) || fetchOffset >= endOffsetOf(reader, found) ? undefined : replica
 }
 
-/** Whether there are too many earlier reads, or the bytes that they may return leave too little for this partition. */
+/** Whether an earlier file read must finish first: too many are running, or they might leave too few bytes for this partition. */
 function mustAwaitRead({ budget, underWay }: Pass, { requested }: FetchTarget): boolean {
   if (underWay.length === 0) return false
   let leftBytes = budget.answerLeftBytes
@@ -183,7 +191,7 @@ function mustAwaitRead({ budget, underWay }: Pass, { requested }: FetchTarget): 
   return underWay.length >= READS_AT_ONCE || requested.partitionMaxBytes > leftBytes
 }
 
-/** Reads as much of target `i` as the budget allows. @param isLate  other requests ran since the partition was checked */
+/** Reads as much of partition `i` as the budget allows. @param isLate  true if other requests have run since `checkPartition` */
 function beginRead(pass: Pass, i: number, replica: LocalReplica, isLate: boolean): void {
   const { reader, budget, underWay } = pass
   const { requested } = reader.session.targets[i]!
@@ -213,7 +221,7 @@ function beginRead(pass: Pass, i: number, replica: LocalReplica, isLate: boolean
   underWay.push({ maxBytes, ended })
 }
 
-/** Replaces the records of target `i` by an error, if the read had one or came too late. @returns the bytes that stay in the answer */
+/** Discards the records of partition `i` if the read failed, or the partition became invalid meanwhile. @returns the bytes kept */
 function endRead({ reader, reads }: Pass, i: number, errorCode: number, isLate: boolean): number {
   const target = reader.session.targets[i]!
   const cause = isLate || errorCode !== NONE ? causeOf(reader, target) : undefined
@@ -268,7 +276,7 @@ function codeOf(error: unknown): number {
 /**
  * Checks a partition again after its read. Meanwhile its topic may have been deleted, retention may have removed its files, or a new leader
  * may have truncated it.
- * @returns the answer instead of the bytes that were read; undefined when these are still right
+ * @returns the result to send in place of the records, or undefined if the records are still valid
  */
 function causeOf(reader: Reader, target: FetchTarget): PartitionRead | undefined {
   const replica = replicaFor(reader, target)
@@ -297,7 +305,7 @@ function replicaFor({ broker, session, context, mayFollow }: Reader, target: Fet
   return mayFollow ? replicas.readableOf(found, requested.partition, knownEpoch) : replicas.leaderOf(found, requested.partition, knownEpoch)
 }
 
-/** As in Kafka, the name that the id had in this session decides: either the topic is deleted, or another topic has its name now. */
+/** Returns the error for an unknown topic id. As in Kafka, if the session knew the topic, it tells a deleted from a recreated topic. */
 function lostTopicId({ image }: Broker, { topicName, requested }: FetchTarget): number {
   if (topicName === undefined) return UNKNOWN_TOPIC_ID
   return image.topics.get(topicName)?.partitions[requested.partition] === undefined ? UNKNOWN_TOPIC_OR_PARTITION : INCONSISTENT_TOPIC_ID
@@ -348,7 +356,7 @@ function failure(errorCode: number): PartitionRead {
   return { ...nothing(UNKNOWN_OFFSETS), errorCode }
 }
 
-/** The answer with an error. After some errors, clients look for the leader. */
+/** Builds a partition's error result. For leadership errors it adds the current leader, so that the client can go there directly. */
 function refusal({ broker, session }: Reader, { topic, topicId, requested }: FetchTarget, errorCode: number): PartitionRead {
   const found = failure(errorCode)
   if (errorCode !== NOT_LEADER_OR_FOLLOWER && errorCode !== FENCED_LEADER_EPOCH) return found

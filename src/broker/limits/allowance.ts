@@ -1,11 +1,11 @@
-// The share of a client's quotas that is left to one of its requests. It exists only while the cluster has quotas. KIP-219: the client gets
-// its answer first, with the time that it should wait, and then its connection rests for that time.
+// Charges one request to its client's quotas, and computes the throttle time. As in KIP-219, the response is sent at once with the throttle
+// time, and the connection is then muted for that long.
 import type { Clock } from '../../env/env.ts'
 import type { ClientQuotaKey, ClientQuotas, QuotaClient } from '../../limits/client-quotas.ts'
 import { errorMessage, THROTTLING_QUOTA_EXCEEDED } from '../../protocol/errors.ts'
 import type { Refusal } from '../authorization.ts'
 
-/** A quota for processor time delays a request by this long at the most, as in Kafka. */
+/** Maximum throttle time for the request_percentage quota, as in Kafka. */
 const MAX_TIME_THROTTLE_MS = 1000
 
 export class Allowance {
@@ -20,7 +20,7 @@ export class Allowance {
     this.#client = client
   }
 
-  /** How long the connection rests after the answer, in whole milliseconds. */
+  /** How long the connection is muted after the response, in whole milliseconds. */
   get throttleMs(): number {
     return Math.ceil(this.#throttleMs)
   }
@@ -32,7 +32,7 @@ export class Allowance {
     return waitMs
   }
 
-  /** Time of this thread that the request has used. 100 percent are one core. */
+  /** Charges handler time to the request_percentage quota. 1,000 ms per second are 100 percent, or one core. */
   worked(ms: number): void {
     this.charge('request_percentage', ms / 10)
   }
@@ -42,8 +42,8 @@ export class Allowance {
   }
 
   /**
-   * Counts partitions that the client creates or deletes. Returns false if it has used up its quota before. The answer then says how long
-   * to wait: Java's client tries again at once after a refusal without a time.
+   * Charges created or deleted partitions to controller_mutation_rate. Returns false if the quota was already exceeded. The throttle time
+   * is set in that case too, because the Java client would otherwise retry immediately.
    */
   mayChange(partitions: number): boolean {
     if (this.charge('controller_mutation_rate', 0) > 0) return false
@@ -53,8 +53,8 @@ export class Allowance {
 }
 
 /**
- * Refuses changes of partitions for which the client's quota is used up.
- * @param o.isStrict  false for older clients, which do not know the error: their changes are made, and then they wait
+ * Returns a check that gives THROTTLING_QUOTA_EXCEEDED once the client has exceeded controller_mutation_rate.
+ * @param o.isStrict  false for older clients, which do not know the error: their changes are made, and they are throttled afterwards
  * @param o.partitionsOf  how many partitions a change creates or deletes
  */
 export function beyondQuota<T>(
@@ -63,7 +63,7 @@ export function beyondQuota<T>(
 ): (change: T) => Refusal | undefined {
   if (allowance === undefined) return () => undefined
   return change => {
-    // A request may ask for a negative number. It is refused later, and must not pay back what was used.
+    // An invalid request can have a negative partition count, which must not refund quota.
     const partitions = Math.max(0, o.partitionsOf(change))
     if (allowance.mayChange(partitions)) return undefined
     if (o.isStrict) return { errorCode: THROTTLING_QUOTA_EXCEEDED, errorMessage: errorMessage(THROTTLING_QUOTA_EXCEEDED) }

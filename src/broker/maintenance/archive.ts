@@ -1,5 +1,5 @@
-// All that a broker knows of an archive, and all that an archive gets of the broker. The archive itself is src/archive, which a node
-// without `archive.address` never loads.
+// The interfaces between a broker and its archive (the backup in an object store). The implementation is in src/archive, and is loaded only
+// if `archive.address` is set.
 import type { Config } from '../../config/config.ts'
 import type { Pause } from '../../coordinators/runtime/coordinator-runtime.ts'
 import type { Env, Kv, KvOperation } from '../../env/env.ts'
@@ -13,10 +13,10 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 
-/** A broker with an archive has it in its registration. It has no levels, so older releases store it as it is. */
+/** A broker registers this feature to show that it has an archive. Its only level is 0, so older controllers accept it unchanged. */
 export const ARCHIVE_FEATURE: SupportedFeature = { name: 'ottla.archive', minVersion: 0, maxVersion: 0 }
 
-/** The entries of the archive in `meta`. src/archive/ownership/memory.ts says what they mean. */
+/** The archive's keys in the `meta` database. src/archive/ownership/memory.ts documents them. */
 export const ARCHIVE_KEYS = {
   known: Buffer.from('archive/identity'),
   keptManifest: Buffer.from('archive/newest-note'),
@@ -29,12 +29,12 @@ export const ARCHIVE_KEYS = {
   isLeft: Buffer.from('archive/left'),
 } as const
 
-/** Sets a fact that is either true or missing. */
+/** Returns the write that sets an archive flag in `meta`. A missing key means false. */
 export function archiveFlag(name: 'isSetBack' | 'isLeft'): KvOperation {
   return { type: 'put', key: ARCHIVE_KEYS[name], value: Buffer.from('true') }
 }
 
-/** The archives of two brokers talk to each other. An answer without bytes says that the broker takes no part. */
+/** An opaque message between the archive components of two brokers. An empty response means that the receiver is not archiving. */
 export const ARCHIVE_MESSAGE = codecOfSchemas(
   schema('message to an archive', '0', { flex: 0, fields: { payload: bytes } }),
   schema('answer of an archive', '0', { flex: 0, fields: { payload: bytes } }),
@@ -47,31 +47,32 @@ export interface ArchivedNode {
   readonly config: Config
   readonly clusterId: Uuid
   readonly meta: Kv
-  /** Stands for this process. */
+  /** Identifies this run of the broker process. */
   readonly incarnationId: Uuid
-  /** The broker epoch of the process before this one, if that stopped in order; otherwise -1. */
+  /** The broker epoch before the restart, if the shutdown was clean; otherwise -1. */
   readonly stoppedBrokerEpoch: number
   /** Stops the node. */
   readonly fail: (error: Error) => void
 }
 
 export interface BrokerArchive {
-  /** The archived segments as logs read them. Undefined without remote.log.storage.system.enable. */
+  /** Gives logs read access to archived segments. Undefined without remote.log.storage.system.enable. */
   readonly remote: RemoteStorage | undefined
-  /** For a node that has lost metadata, before it opens its logs. @throws EnvError if the store is away, or is not the cluster's archive */
+  /**
+   * Lists the archived logs. A node that has lost metadata calls this before it opens its logs.
+   * @throws EnvError if the object store is unreachable, or is not this cluster's archive
+   */
   archivedLogs(): Promise<ArchivedLogs>
   /** The number of remote offsets of a log that this node cannot read, as far as it knows. */
   unreadableCount(replica: LocalReplica): number
-  /** Brings `unreadableCount` up to date with a store that has gone away or come back. Never rejects. */
+  /** Probes whether the object store is reachable, and updates `unreadableCount`. Never rejects. */
   checkStore(): Promise<void>
-  /** The broker has registered, and leads its partitions. */
+  /** Starts archiving. Call it when the broker has registered and leads its partitions. */
   serve(host: ArchiveHost): void
   answer(payload: Buffer): Promise<Buffer>
-  /** Undefined before `serve`. */
+  /** Returns the archive's status; undefined until `serve` is called. */
   report(): ArchiveReport | undefined
-  /**
-   * Ends the copying. In an orderly stop it first waits a few seconds for one more manifest. Archived records can be read until `close`.
-   */
+  /** Stops uploading. A clean shutdown first waits a few seconds for a last restore point. Archived records stay readable until `close`. */
   stop(o: { readonly isOrderly: boolean }): Promise<void>
   close(): Promise<void>
 }
@@ -80,34 +81,37 @@ export interface ArchivedLogs {
   /** The topics with tiered storage at the newest restore point; undefined if that is not known. */
   readonly tieredTopics: readonly { readonly name: string; readonly topicId: Uuid; readonly partitionCount: number }[] | undefined
   /**
-   * Returns the closed segments of a partition; undefined if there is none of this history.
-   * @param known  the first leader epochs of the log
-   * @throws EnvError if the store does not answer
+   * Describes a partition's archived closed segments. Returns undefined if the archive has none that match the log's leader epochs.
+   * @param known  the first leader epochs of the local log
+   * @throws EnvError if the object store does not respond
    */
   logOf(id: { readonly topicId: Uuid; readonly partition: number }, known: Pick<ArchivedLog, 'epochs'>): Promise<ArchivedLog | undefined>
-  /** The node writes and deletes nothing there until a hand-over. @param cause  continues a sentence that begins with the address */
+  /**
+   * Makes the archive read-only for this node, until the archive is handed over.
+   * @param cause  the reason for operators; it is printed after the archive's address, as the rest of that sentence
+   */
   keepAsItIs(cause: string): Promise<void>
 }
 
 export interface ArchivedLog {
   readonly logStartOffset: number
-  /** Exclusive. No transaction is open there. */
+  /** End offset (exclusive) of the archived closed segments. No transaction is open at this offset. */
   readonly endOffset: number
-  /** The end of all archived records, which may lie behind the closed segments. */
+  /** End offset of all archived records. It may be higher than `endOffset`. */
   readonly archivedOffset: number
-  /** Ascending. */
+  /** The leader epochs with their start offsets, in ascending order. */
   readonly epochs: readonly EpochEntry[]
 }
 
 export interface ArchiveHost {
   readonly broker: Pick<Broker, 'env' | 'nodeId' | 'clusterId' | 'config' | 'image' | 'replicas' | 'grants' | 'ask'>
-  /** Undefined on a node alone. */
+  /** Undefined in a single-node cluster. */
   readonly clusterSecret: string | undefined
-  /** False while the controller may have taken this broker out of service. */
+  /** False if this broker's lease has expired, so the controller may have fenced it. */
   hasLease(): boolean
-  /** See `CoordinatorRuntime.pause`. */
+  /** Pauses this broker's transaction coordinator for at most `maxMs`. See `CoordinatorRuntime.pause`. */
   pauseTransactions(maxMs: number): Pause
-  /** Settles when the image has reached this offset, or the node is closing. */
+  /** Resolves when the image has reached this offset, or the node is closing. */
   whenApplied(offset: number): Promise<void>
 }
 

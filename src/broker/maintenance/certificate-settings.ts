@@ -1,6 +1,6 @@
 // AlterConfigs and IncrementalAlterConfigs may change the certificates of a broker's listeners while it runs (KIP-226):
-// listener.name.NAME.ssl.keystore.location and the settings beside it. They name files on that broker's disk, so the broker itself checks
-// them before the controller stores them, and seals the secrets among them. As in Kafka, other brokers refuse them.
+// listener.name.NAME.ssl.keystore.location and related settings. They name files on that broker's disk, so the broker itself checks them
+// before the controller stores them, and encrypts the secrets among them. As in Kafka, other brokers refuse them.
 import { isCertificateSetting } from '../../config/config.ts'
 import { BROKER_RESOURCE } from '../../metadata/decide/configs.ts'
 import { brokerResource } from '../../metadata/image/image.ts'
@@ -11,10 +11,10 @@ export interface Certificates {
   /**
    * Checks new values of this broker's settings.
    * @param changes  null removes a setting
-   * @returns the values to store, in which secrets are sealed; or why the listeners could not use them
+   * @returns the values to store, with secrets encrypted; or an error message if the listeners cannot use them
    */
   prepare(changes: ReadonlyMap<string, string | null>): Promise<ReadonlyMap<string, string> | string>
-  /** Settles when the listeners use what the metadata log says. */
+  /** Resolves when the listeners have loaded the certificates that the current metadata specifies. */
   settled(): Promise<void>
 }
 
@@ -40,7 +40,7 @@ export interface Refused {
 const DELETE = 1
 
 /**
- * Prepares the resources of a request for the controller, which decides on everything else.
+ * Validates the certificate settings in a request, and encrypts their secrets. The controller validates all other settings.
  * @param replacesAll  settings that the request does not contain are removed
  */
 export async function prepareCertificates<R extends Changed>(

@@ -9,11 +9,11 @@ import { isWorthCleaning } from '../../log/compaction/eligibility.ts'
 import { UnreadableError } from '../../log/compaction/scan.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 
-/** Pause for a log that could not be read, or for which the disk had no space. */
+/** How long the cleaner skips a log after a failed attempt, such as a read error or a lack of disk space. */
 const REST_MS = 10 * 60_000
 
 interface CompactionOptions {
-  /** With the dynamic values that are in force now. */
+  /** Returns the current configuration, including dynamic overrides. */
   readonly config: () => Config
   readonly replicas: () => Iterable<LocalReplica>
   readonly fail: (error: Error) => void
@@ -22,7 +22,7 @@ interface CompactionOptions {
 export class CompactionTask {
   readonly #env: Env
   readonly #o: CompactionOptions
-  /** Time (`clock.now()`) at which the pause of a log ends. */
+  /** Logs that the cleaner skips after a failed attempt, each with the time (`clock.now()`) of its next try. */
   readonly #resting = new Map<LocalReplica, number>()
   /** Set during the pause between two runs. */
   #timer: Timer | undefined
@@ -43,7 +43,7 @@ export class CompactionTask {
     await this.#running
   }
 
-  /** Ends the pause if a log has enough to clean. @returns whether the cleaner is at work */
+  /** Starts the cleaner now if a log is dirty enough, without waiting for the backoff. @returns whether the cleaner is running */
   hurry(): boolean {
     if (this.#timer !== undefined && !this.#closed && this.#dirtiest() !== undefined) this.#begin()
     return this.#running !== undefined

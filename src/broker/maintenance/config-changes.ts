@@ -10,11 +10,11 @@ interface Changes<R, A> {
   readonly resources: readonly R[]
   /** True if settings that the request does not contain are removed. */
   readonly replacesAll: boolean
-  /** Lets the controller decide. */
+  /** Sends the changes to the controller. */
   readonly alter: (resources: R[]) => Promise<OperationResult<{ readonly responses: readonly A[] }>>
 }
 
-/** Settles when the controller has decided, and the listeners use their new certificates. */
+/** Resolves when the controller has decided, and the listeners use their new certificates. */
 export async function changeConfigs<R extends Changed, A>(
   broker: AdminNode,
   context: RequestContext,

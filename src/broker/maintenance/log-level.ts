@@ -1,5 +1,5 @@
 // The log level of a running broker, as the config resource BROKER_LOGGER. A change is not stored, so it ends with the process.
-// Facts: KIP-412; Kafka's RuntimeLoggerManager. We differ from Kafka: there is only the root logger, and it has four levels.
+// Sources: KIP-412; Kafka's RuntimeLoggerManager. We differ from Kafka: there is only the root logger, and it has four levels.
 import { type DescribedConfig, SOURCE_LOGGER } from '../../config/config.ts'
 import type { LogLevel } from '../../env/env.ts'
 import { DUPLICATE_KEYS, SET } from '../../metadata/decide/configs.ts'
@@ -21,7 +21,7 @@ const LEVELS: ReadonlyMap<string | null, LogLevel> = new Map([
   ['FATAL', 'error'],
 ])
 
-/** A logger without a threshold gets all lines. */
+/** Describes the root logger's level. A logger without a threshold receives every line, so it is reported as DEBUG. */
 export function describeRootLogger({ env }: AdminNode): DescribedConfig {
   const value = (env.logger.threshold?.level ?? 'debug').toUpperCase()
   return {

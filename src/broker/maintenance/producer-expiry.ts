@@ -3,7 +3,7 @@ import type { Broker } from '../broker.ts'
 
 export function expireProducers({ env, config, replicas }: Broker): { close(): void } {
   const intervalMs = config['producer.id.expiration.check.interval.ms']
-  // Each check of the retention forgets them too, and by default it comes sooner.
+  // The retention check also expires producers, so this timer is needed only if its interval is shorter.
   let timer = intervalMs < config['log.retention.check.interval.ms'] ? env.clock.setTimer(intervalMs, check) : undefined
   return {
     close() {

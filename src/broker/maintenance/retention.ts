@@ -1,6 +1,7 @@
 // Deletes expired segments every log.retention.check.interval.ms, on leaders and followers. Nothing above the high watermark that the
 // replica knows is deleted.
-// In a topic with retention.keep.unread only the leader decides, by the positions of the groups. Its followers take over its log start.
+// In a topic with retention.keep.unread only the leader applies retention, based on the groups' offsets. Followers adopt its log start
+// offset.
 
 import type { Timer } from '../../env/env.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
@@ -45,7 +46,7 @@ export class RetentionTask {
     if (led.length === 0) return
     const positions = await askPositions(this.#broker, led)
     if (this.#closed) return
-    // All at once, so that the positions do not get old.
+    // Process all partitions concurrently, so that the fetched group offsets do not become stale.
     const shortened = led.map(async replica => {
       if (!replica.isServing || replica.isLeaseOver) return
       const read = readLogOf(replica, positions)
@@ -64,8 +65,7 @@ export class RetentionTask {
 
   /** Deletes expired segments that end at `endOffset` or before. @returns their number */
   #expire({ log, highWatermark }: LocalReplica, endOffset: number): Promise<number> {
-    // No error needs handling here: a failing disk has already stopped the node, a damaged log has stopped serving, and a deleted log is
-    // done.
+    // Errors can be ignored: a failed disk has already stopped the node, a damaged log is offline, and a deleted log needs no retention.
     return log.deleteExpiredSegments(Math.min(endOffset, highWatermark), this.#broker.env.clock.wallTime()).catch(() => 0)
   }
 }

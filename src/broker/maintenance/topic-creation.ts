@@ -1,20 +1,20 @@
 // Creates topics for clients that name them (auto.create.topics.enable), the topics of the coordinators, and the internal topics of Kafka
-// Streams applications. A topic is requested from the controller once, and the number of requests is limited.
-// We differ from Kafka, which answers at once that the topic does not exist: here the client's request waits for the topic.
-//   Otherwise the client would ask again only after its backoff. A kafka-go group that sees no partition and, milliseconds later, one,
-//   assumes that nothing has changed and reads nothing.
-//   A client that names a topic just after its deletion gets Kafka's answer, because it usually wants to see that the topic is gone.
-// Facts: kafka.server.AutoTopicCreationManager.
+// Streams applications. Concurrent creations of one topic share a controller request, and the number of requests in flight is limited.
+// We differ from Kafka, which responds at once that the topic does not exist: here the client's request waits for the topic. Otherwise the
+// client would ask again only after its backoff. A kafka-go group that sees no partition and, milliseconds later, one, assumes that nothing
+// has changed and reads nothing. A client that names a topic just after its deletion does not wait, because it usually wants to see that
+// the topic is gone.
+// Sources: kafka.server.AutoTopicCreationManager.
 import { type Env, within } from '../../env/env.ts'
 import type { ImageChange } from '../../metadata/image/image.ts'
 import { NONE } from '../../protocol/errors.ts'
 
 const MAX_UNDER_WAY = 500
-/** Longest wait of a client. After it, the answer says that the topic does not exist yet. */
+/** Maximum time that a client's request waits for a topic's creation. After it, the response says that the topic does not exist. */
 const MAX_WAIT_MS = 500
 const JUST_DELETED_MS = 1000
 
-/** Fields that are missing have the values that the broker gives to new topics. */
+/** A topic to create. Omitted fields take the broker's defaults. */
 export interface NewTopic {
   readonly name: string
   readonly numPartitions?: number
@@ -22,7 +22,7 @@ export interface NewTopic {
   readonly configs?: readonly { readonly name: string; readonly value: string }[]
 }
 
-/** The answer of the controller. The error code is NONE if the topic was created. */
+/** The response of the controller. The error code is NONE if the topic was created. */
 export interface Created {
   readonly errorCode: number
   readonly errorMessage: string | null
@@ -31,18 +31,18 @@ export interface Created {
 export class TopicCreation {
   readonly #env: Env
   readonly #create: (topic: NewTopic) => Promise<Created>
-  /** Creations by topic name. Each settles with the controller's answer, or with undefined when there was none. */
+  /** Creations by topic name. Each resolves with the controller's response, or with undefined when there was none. */
   readonly #underWay = new Map<string, Promise<Created | undefined>>()
   readonly #justDeleted = new Set<string>()
 
-  /** @param create  settles when the topic has leaders, or when it is refused */
+  /** @param create  resolves when the topic has leaders, or when it is refused */
   constructor(env: Env, create: (topic: NewTopic) => Promise<Created>) {
     this.#env = env
     this.#create = create
   }
 
   /**
-   * Settles when each topic exists or is refused, at the latest after half a second. The creation goes on after that.
+   * Resolves when each topic exists or is refused, at the latest after half a second. The creation goes on after that.
    * @returns the errors of the topics that were refused
    */
   async make(topics: readonly NewTopic[]): Promise<ReadonlyMap<string, Created>> {
@@ -68,7 +68,7 @@ export class TopicCreation {
     })
   }
 
-  /** From now on, topics that were just deleted count as never seen. For tests that reuse a cluster. */
+  /** Forgets which topics were just deleted, so that requests wait for their creation again. For tests that reuse a cluster. */
   forgetDeletions(): void {
     this.#justDeleted.clear()
   }

@@ -1,5 +1,5 @@
-// Checks the acknowledgements of a request and passes them to the partitions. Each partition succeeds or fails alone.
-// Facts: KafkaApis.validateAcknowledgementBatches, handleAcknowledgements; KIP-1222 (renewed locks).
+// Checks the acknowledgements of a request and passes them to the partitions. Each partition succeeds or fails independently.
+// Sources: KafkaApis.validateAcknowledgementBatches, handleAcknowledgements; KIP-1222 (renewed locks).
 import {
   errorMessage,
   INVALID_REQUEST,
@@ -59,7 +59,7 @@ function judge({ image, replicas }: Broker, { topicId, partition }: ShareTarget,
   return typeof replicas.leaderOf(topic, partition) === 'number' ? NOT_LEADER_OR_FOLLOWER : NONE
 }
 
-/** Ranges are in order. Each has one type for all its records, or one for each. */
+/** Checks that the offset ranges ascend, and that each has valid acknowledge types: one for the whole range, or one per offset. */
 function isSound(batches: readonly Acknowledgement[], lastType: number, isRenewAck: boolean): boolean {
   let lastEnd = -1
   return batches.every(({ firstOffset, lastOffset, acknowledgeTypes: types }) => {

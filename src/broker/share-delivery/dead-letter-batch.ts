@@ -1,6 +1,6 @@
-// Builds the records of a dead letter topic from the log of the source partition. Pure. Facts, by Kafka 4.4:
+// Builds the records of a dead letter topic from the log of the source partition. Pure. As in Kafka 4.4:
 // - headers say where the record was and why it failed. The record's own headers are not copied
-// - key and value are copied if the group wants that. A record that is too large for the topic has none of them
+// - key and value are copied if the group is configured for it. Both are omitted if the record is too large for the topic
 // - the timestamp is the time of the copy
 import * as batch from '../../protocol/batch.ts'
 import { CODEC_NONE } from '../../protocol/compression.ts'
@@ -10,7 +10,7 @@ import type { FailedRange } from './in-flight.ts'
 
 export interface DeadLetterOptions {
   readonly groupId: string
-  /** The partition in which the records failed. */
+  /** The source topic and partition of the failed records. */
   readonly topic: string
   readonly partition: number
   readonly copiesRecords: boolean
@@ -28,21 +28,21 @@ export interface DeadLetterBatch {
   readonly count: number
   /** Number of records that the dead letter topic cannot take, because their copies have no key. */
   readonly keyless: number
-  /** The last offset that needs no other batch. */
+  /** The last source offset that this batch covers. The next batch continues after it. */
   readonly lastOffset: number
 }
 
 const REJECTED = 'Offset rejected by client.'
 const EXCEEDED = 'Offset delivery count exceeded the threshold.'
 const WITHOUT_COPY = { key: null, value: null }
-/** A larger batch is not unpacked, and its records are not copied. Brokers accept none by default. */
+/** Limit on the decompressed size of a source batch. Beyond it, keys and values are not copied. By default, brokers reject such batches. */
 const MAX_UNPACKED_BYTES = 32 * 1024 * 1024
-/** Lengths, timestamp and offset of a record, at most. */
+/** Upper bound on a record's encoding overhead: its lengths, timestamp and offset. */
 const RECORD_BYTES = 32
-/** Lengths of a header, at most. */
+/** Upper bound on the two length fields of a record header. */
 const HEADER_BYTES = 10
 
-/** @param chunks  whole batches, from the first failed offset on; they end before `nextOffset` */
+/** Builds one batch of dead letters. @param chunks  whole source batches, from the first failed offset up to `nextOffset` */
 export function packDeadLetters(
   { chunks, nextOffset }: { readonly chunks: readonly Buffer[]; readonly nextOffset: number },
   failed: FailedRange,

@@ -1,13 +1,13 @@
 // Writes records that have failed to the dead letter topic of their share group (KIP-1191). The leader of the source partition does that.
-// Facts: Kafka 4.4's ShareGroupDLQStateManager.
+// Sources: Kafka 4.4's ShareGroupDLQStateManager.
 // - Partition p goes to partition p modulo the number of partitions.
 // - A record counts as written when all in-sync replicas have the copy. Until then it is stored as failed, and the next leader of its
-//   partition writes it again. So a copy appears twice if an answer is lost, or if the leader fails before it has stored that the copy is
-//   there.
+//   partition writes it again. So a dead letter is duplicated if a response is lost, or if the leader fails before it has recorded the
+//   write.
 // - If the topic is missing, may not be used, or refuses the record itself, the record is dropped, as in a group without such a topic.
 // We differ from Kafka:
-// - Kafka drops a record after five tries. Here it stays in its partition for as long as the topic takes no records.
-// - Offsets without a record, such as the ends of transactions, get no copy.
+// - Kafka drops a record after five tries. Here it stays in its partition for as long as the topic is unavailable.
+// - Offsets without a record, such as transaction markers, get no copy.
 // - A record that fails in the dead letter topic itself is dropped. In Kafka it gets another copy, which may fail again.
 import { topicConfig, topicValue } from '../../config/config.ts'
 import type { ShareKey } from '../../coordinators/share-state/records.ts'
@@ -59,7 +59,7 @@ const ANSWER = schema('answer about dead letters', '0', { flex: 0, fields: { err
 export const DEAD_LETTERS = codecOfSchemas(REQUEST, ANSWER)
 
 const READ_BYTES = 1024 * 1024
-/** Errors of the records themselves: they would come again. */
+/** Errors that the records themselves cause, so that a retry would fail again. */
 const REFUSALS: ReadonlySet<number> = new Set([INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE])
 const NO_KEY = 'it is compacted, and their copies have no key'
 /** The settings of a dead letter topic that the broker creates. */
@@ -80,12 +80,12 @@ export class DeadLetters {
     this.#log = new LimitedLog(broker.env, LOG_LIMITS)
   }
 
-  /** The one listener is called for each batch of dead letters that this broker has appended as the leader. */
+  /** Sets the listener that is called for each dead letter batch that this broker appends as leader. It replaces any earlier listener. */
   onWritten(listener: WrittenListener): void {
     this.#written = listener
   }
 
-  /** @returns the last offset for which nothing is left to do; undefined: try again later */
+  /** Writes failed records to the dead letter topic. @returns the last offset that was written or dropped; undefined: retry later */
   async write(source: FailedIn, failed: FailedRange): Promise<number | undefined> {
     const settings = this.#broker.shares?.settingsOf(source.key.groupId).deadLetters
     if (settings === undefined) return this.#drop(source, failed, { deadLetterTopic: '', cause: 'the group has none any more' })
@@ -104,7 +104,7 @@ export class DeadLetters {
     }
   }
 
-  /** @returns the topic, why the group may not use it, or why it is not created yet */
+  /** Finds or creates the dead letter topic. A string result says why it cannot be used. A KafkaError means that it is not ready yet. */
   async #find(name: string): Promise<TopicImage | string | KafkaError> {
     const { config, topicCreation, startConfig, nodeId } = this.#broker
     const prefix = config['errors.deadletterqueue.topic.name.prefix']
@@ -134,7 +134,7 @@ export class DeadLetters {
     const bounds = { offset: failed.firstOffset, endOffset: replica.highWatermark, maxBytes: READ_BYTES, minOneBatch: true }
     const log = await replica.log.read({ ...bounds, memory: readMemory })
     try {
-      // A new leader learns the high watermark from the other replicas.
+      // A new leader's high watermark may still be below these records. Retry later.
       if (log.sizeBytes === 0) return undefined
       const place = { topicId: topic.topicId, partition: key.partition % topic.partitions.length }
       const { maxMessageBytes, segmentBytes, cleanupPolicy } = topicConfig(startConfig, configLayers(image, nodeId, topic.name))
@@ -149,7 +149,7 @@ export class DeadLetters {
         }
         const cause = errorMessage(errorCode)
         if (!REFUSALS.has(errorCode)) return this.#postpone(source, topic.name, cause)
-        // The other records of a batch are not to blame, so they are written one by one.
+        // Drop a record only if it was rejected on its own. A rejected batch of several records is retried one record at a time.
         if (count === 1) return this.#drop(source, { ...failed, lastOffset }, { deadLetterTopic: topic.name, cause })
       }
     } finally {
@@ -161,11 +161,11 @@ export class DeadLetters {
     const leader = this.#broker.image.topicsById.get(request.topicId)?.partitions[request.partition]?.leader ?? -1
     if (leader === -1) return LEADER_NOT_AVAILABLE
     const answer = await this.#broker.ask(leader, 'deadLetters', request)
-    // Without an answer, nobody knows whether the batch is there.
+    // Without a response the batch may or may not be stored, so report a timeout, which is retried.
     return answer?.errorCode ?? REQUEST_TIMED_OUT
   }
 
-  /** Appends a batch to a partition that this broker leads. Settles when all in-sync replicas have it. */
+  /** Appends a batch to a partition that this broker leads. Resolves when all in-sync replicas have it. */
   async appendHere({ topicId, partition, batch }: AppendRequest): Promise<{ errorCode: number }> {
     const topic = this.#broker.image.topicsById.get(topicId)
     if (topic === undefined) return { errorCode: UNKNOWN_TOPIC_ID }

@@ -1,12 +1,13 @@
-// The records of one partition that a share group has in delivery (KIP-932). A core: no I/O, no clock. Facts: Kafka's SharePartition.
-// - all records below `startOffset` are done; none from `endOffset` on was ever delivered
-// - in between, each record is available, or locked for one member, or has failed and waits for the dead letter topic (archiving), or is
-//   done (acknowledged or archived)
-// - a member's acknowledgement is decided at once and takes effect when it is stored; until then nobody gets the record
-// We differ from Kafka: records in a row with equal state are one run, whatever batches they came in.
+// The delivery state of one partition's records for a share group (KIP-932; Kafka's SharePartition). Pure: no I/O, no clock.
+// - Records below `startOffset` are done, which means acknowledged or archived. Records from `endOffset` on were never delivered.
+// - Each record in between is available, acquired (locked) by a member, waiting for the dead letter topic (archiving), or done.
+// - An acknowledgement is validated at once, but takes effect only when it is stored. Until then no member can acquire the record.
+// Example: member A acquires offsets 0-4, and B acquires 5-9. B accepts 5-9, but `startOffset` stays 0. A accepts 0-2 and releases 3-4.
+// Once that is stored, `startOffset` is 3, and 3-4 are delivered again. When they are accepted, `startOffset` jumps to 10.
+// We differ from Kafka: consecutive records with the same state form one "run", regardless of batch boundaries.
 import { INVALID_RECORD_STATE, INVALID_REQUEST, NONE } from '../../protocol/errors.ts'
 
-/** Kafka's numbers, as they are stored. */
+/** The delivery states of a record. The numbers are Kafka's, and are stored. */
 export const AVAILABLE = 0
 export const ACQUIRED = 1
 export const ACKNOWLEDGED = 2
@@ -17,20 +18,20 @@ type Settled = typeof AVAILABLE | typeof ACKNOWLEDGED | typeof ARCHIVING | typeo
 
 const SETTLED: readonly Settled[] = [AVAILABLE, ACKNOWLEDGED, ARCHIVING, ARCHIVED]
 
-/** Kinds of acknowledgement, by the numbers of the protocol. A gap has no record: compaction removed it, or it ended a transaction. */
+/** The acknowledge types of the protocol. GAP marks an offset without a record: it was compacted away, or is a transaction marker. */
 export const GAP = 0
 export const ACCEPT = 1
 export const RELEASE = 2
 export const REJECT = 3
 export const RENEW = 4
 
-/** Records in a row with the same state. */
+/** A range of consecutive offsets with the same delivery state. */
 interface Run {
   readonly first: number
   last: number
   state: Settled | typeof ACQUIRED
   deliveryCount: number
-  /** The number of records with which these were first delivered, or loaded. It stays when the run is cut. */
+  /** The size of this run when it was first delivered or loaded. Splitting the run does not change it. */
   originalCount: number
   /** The member that has the lock; '' if there is none. */
   memberId: string
@@ -40,7 +41,7 @@ interface Run {
   decided: { readonly to: Settled; readonly isRejected: boolean; readonly write: number } | undefined
   /** The records wait for the dead letter topic because a member has rejected them. */
   isRejected: boolean
-  /** The call of `acquire` that locked the records last. */
+  /** Sequence number of the `acquire` call that last locked these records. */
   acquisition: number
 }
 
@@ -55,7 +56,7 @@ export interface AcquiredRange extends OffsetRange {
 
 /** Records that have failed in the same way. */
 export interface FailedRange extends AcquiredRange {
-  /** False: they were delivered too often. */
+  /** True if a member rejected the records; false if they reached the delivery count limit. */
   readonly isRejected: boolean
 }
 
@@ -71,7 +72,7 @@ export interface InFlightState {
 }
 
 export interface ShareLimits {
-  /** The most records that are neither done nor untouched. */
+  /** Maximum number of in-flight records (share.partition.max.record.locks). */
   readonly maxInFlight: number
   /** A record is archived when it was delivered this often without success. */
   readonly maxDeliveries: number
@@ -88,20 +89,20 @@ export interface Acquisition {
   /** Batches of aborted transactions, which the group must not get. */
   readonly aborted: readonly OffsetRange[]
   readonly maxRecords: number
-  /** No record beyond `maxRecords`. Otherwise the last batch is given out whole. */
+  /** If true, never acquire more than `maxRecords`. If false, round up to the end of the last batch. */
   readonly isStrict: boolean
-  /** Ranges of the answer end with a batch once they have this many records. */
+  /** Preferred number of records per acquired range in the response. Ranges are split only at batch boundaries. */
   readonly batchSize: number
 }
 
 export interface Acknowledgement extends OffsetRange {
-  /** One for all records, or one for each. */
+  /** Either one type for the whole range, or one type per offset. */
   readonly acknowledgeTypes: readonly number[]
 }
 
 export class InFlight {
   #startOffset: number
-  /** Without gaps: each run begins where the one before ends. */
+  /** The in-flight offset ranges, ascending and without gaps. */
   #runs: Run[] = []
   #lastAcquisition = 0
 
@@ -111,13 +112,13 @@ export class InFlight {
       if (lastOffset < this.endOffset) continue
       if (firstOffset > this.endOffset) this.#push(firstOffset - 1, AVAILABLE, 0)
       const run = this.#push(lastOffset, SETTLED.find(state => state === deliveryState) ?? AVAILABLE, deliveryCount)
-      // The reason is not stored.
+      // The cause of a failure is not stored. A record that failed below the delivery limit must have been rejected.
       run.isRejected = run.state === ARCHIVING && deliveryCount < maxDeliveries
     }
     this.#advance()
   }
 
-  /** All records below it are done. */
+  /** The share-partition start offset: all records below it are acknowledged or archived. */
   get startOffset(): number {
     return this.#startOffset
   }
@@ -127,7 +128,7 @@ export class InFlight {
     return (this.#runs.at(-1)?.last ?? this.#startOffset - 1) + 1
   }
 
-  /** The next offset from which records can be given out. Undefined: too many are in delivery. */
+  /** Returns the first offset that can be acquired, or undefined if the limit of in-flight records is reached. */
   fetchOffset({ maxInFlight }: ShareLimits): number | undefined {
     const free = this.#runs.find(isFree)
     if (free !== undefined) return free.first
@@ -135,15 +136,15 @@ export class InFlight {
   }
 
   /**
-   * Offsets that count as in delivery. While the first record waits for the dead letter topic, those that are done do not count, or it
-   * would stop the partition.
+   * Returns the number of offsets that count against `maxInFlight`. While the first record waits for the dead letter topic, completed
+   * records after it are not counted. Otherwise an unavailable dead letter topic would block the partition.
    */
   #countedOffsets(): number {
     if (this.#runs[0]?.state !== ARCHIVING) return this.endOffset - this.#startOffset
     return this.#runs.reduce((sum, run) => (isDone(run) ? sum : sum + run.last - run.first + 1), 0)
   }
 
-  /** When the next lock ends. Infinity: there is none. */
+  /** The time at which the next acquisition lock expires; Infinity if no lock can expire. */
   get nextExpiry(): number {
     let next = Number.POSITIVE_INFINITY
     for (const { state, decided, lockedUntil } of this.#runs)
@@ -157,7 +158,7 @@ export class InFlight {
     return run && { firstOffset: run.first, lastOffset: run.last, deliveryCount: run.deliveryCount, isRejected: run.isRejected }
   }
 
-  /** The records of `failed`, or the first of them, are in the dead letter topic. Others may have failed since. */
+  /** Archives the failed records in this range, now that they are in the dead letter topic. */
   deadLettersWritten({ firstOffset, lastOffset }: OffsetRange): void {
     this.#archive(firstOffset, lastOffset, ({ state }) => state === ARCHIVING)
     this.#advance()
@@ -201,7 +202,7 @@ export class InFlight {
     return acquired
   }
 
-  /** Compaction has removed the records between the offset that was read and the first batch that was found. */
+  /** Archives the offsets between `fetchOffset` and the first batch that the read found. Compaction has removed their records. */
   #skipMissing(fetchOffset: number, found: number): void {
     if (found <= fetchOffset) return
     this.#archive(fetchOffset, found - 1, isFree)
@@ -219,9 +220,9 @@ export class InFlight {
   // ---------------------------------------------------------------------------------------------------------------------- acknowledgements
 
   /**
-   * Decides all acknowledgements of a request, or none of them. They take effect with `stored`.
-   * @param o.write  the number of the write that will store them
-   * @param o.renewedUntil  the end of renewed locks; undefined: locks cannot be renewed
+   * Validates a request's acknowledgements, and accepts all or none of them. They take effect when `stored` is called.
+   * @param o.write  the sequence number of the state write that will store them
+   * @param o.renewedUntil  the new expiry time of renewed locks; undefined if renewal is disabled
    */
   acknowledge(
     acknowledgements: readonly Acknowledgement[],
@@ -260,7 +261,7 @@ export class InFlight {
     return { errorCode: NONE, errorMessage: null, hasChanged: found.some(({ type }) => type !== RENEW) }
   }
 
-  /** A write has ended. If it failed, its members still have their locks. */
+  /** Applies the acknowledgements of a completed state write. If the write failed, they are discarded and the members keep their locks. */
   stored(write: number, isStored: boolean): void {
     for (const run of this.#runs) {
       if (run.decided?.write !== write) continue
@@ -271,7 +272,7 @@ export class InFlight {
     this.#advance()
   }
 
-  /** Ends locks: those of one member, or those that are over. @returns whether there were any */
+  /** Releases either all locks of one member, or all expired locks. @returns whether any lock was released */
   release(which: { readonly memberId: string } | { readonly now: number }, limits: ShareLimits): boolean {
     let hasChanged = false
     for (const run of this.#runs) {
@@ -284,7 +285,7 @@ export class InFlight {
     return hasChanged
   }
 
-  /** Records below the offset were deleted. */
+  /** Advances the start offset, because the log's records below `offset` were deleted. */
   startAt(offset: number): void {
     if (offset <= this.#startOffset) return
     this.#cut(offset)
@@ -293,7 +294,10 @@ export class InFlight {
     this.#advance()
   }
 
-  /** The state to store: as it will be when all acknowledgements have taken effect. A lock is not stored, because it ends with the leader. */
+  /**
+   * Returns the state to persist, with pending acknowledgements applied. Acquired records are stored as available, because locks do not
+   * survive a leader change.
+   */
   toStore(): InFlightState {
     const runs: { firstOffset: number; lastOffset: number; deliveryState: number; deliveryCount: number }[] = []
     let startOffset = this.#startOffset
@@ -326,7 +330,7 @@ export class InFlight {
     return run
   }
 
-  /** Lets a run begin at the offset, if there are records. @returns the index of the first run that does not end before the offset */
+  /** Splits the run that contains `offset`, so that a run starts there. @returns the index of the first run at or after `offset` */
   #cut(offset: number): number {
     let [low, high] = [0, this.#runs.length]
     while (low < high) {
@@ -341,7 +345,7 @@ export class InFlight {
     return low + 1
   }
 
-  /** Forgets records at the beginning that are done, and joins equal runs. */
+  /** Advances the start offset past completed records, and merges adjacent runs with equal state. */
   #advance(): void {
     const done = this.#runs.findIndex(run => !isDone(run))
     const left = done === -1 ? [] : this.#runs.slice(done)
@@ -385,8 +389,9 @@ function outcomeOf({ deliveryCount }: Run, type: number, { maxDeliveries, hasDea
 }
 
 /**
- * Records that have failed often are given out in ever smaller numbers, and alone for the last time, so that one bad record does not take
- * others with it. @returns undefined for other records
+ * Limits how many records are redelivered together, so that one poison record does not use up the delivery attempts of its neighbours.
+ * Example: with a limit of 5 deliveries, 100 records are delivered together three times, then 50 at a time, and finally one by one.
+ * @returns undefined if the records have not failed often enough to be limited
  */
 function mostOf({ originalCount, deliveryCount }: Run, { maxDeliveries }: ShareLimits): number | undefined {
   const limit = Math.max(2, Math.ceil(maxDeliveries / 2))
@@ -395,14 +400,14 @@ function mostOf({ originalCount, deliveryCount }: Run, { maxDeliveries }: ShareL
   return Math.max(1, originalCount >>> (deliveryCount - limit + 1))
 }
 
-/** The last of `count` records from `first` on, or the end of its batch. */
+/** Returns the last of `count` offsets that start at `first`. Unless `isStrict`, it is rounded up to the end of its batch. */
 function lastWithin({ batches }: Acquisition, first: number, count: number, isStrict: boolean): number {
   const last = first + count - 1
   if (isStrict) return last
   return batches.find(({ firstOffset, lastOffset }) => firstOffset <= last && last <= lastOffset)?.lastOffset ?? last
 }
 
-/** Cuts the records of a run where a batch begins, whenever there are `batchSize` of them. */
+/** Splits a run at batch boundaries, into ranges of at least `batchSize` records. The last range may be smaller. */
 function inBatches({ first, last, deliveryCount }: Run, { batches, batchSize, isStrict }: Acquisition): AcquiredRange[] {
   const ranges: AcquiredRange[] = []
   let firstOffset = first

@@ -1,5 +1,5 @@
-// The ends of partitions, wherever their leaders are. Needed for the number of records that a share group has not read yet.
-// For metrics, the same message asks for the lag of groups. A broker of an older release ignores that part.
+// Gets the high watermarks of partitions from their leaders, to compute the lag of share groups.
+// Metrics use the same request to have the leaders count the lag of groups. Brokers of older releases ignore that part.
 import { LAG_LIMITS } from '../../metrics/lag.ts'
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
 import { arr, FIRST_OWN_TAG, i32, i64, schema, uuid } from '../../protocol/schema.ts'
@@ -12,7 +12,7 @@ export interface PartitionsOfTopic {
   readonly partitions: readonly number[]
 }
 
-/** The offset from which a group goes on. */
+/** The next offset that a group will read in a partition. */
 export interface GroupPosition {
   readonly topicId: Uuid
   readonly partition: number
@@ -27,7 +27,7 @@ const ANSWER = schema('ends of partitions', '0', { flex: 0, fields: { offsets: a
 export const LATEST_OFFSETS = codecOfSchemas(QUESTION, ANSWER)
 
 const UNKNOWN = -1
-/** Time for which a broker reads its logs for one question. */
+/** Maximum time that a broker spends reading logs to count lag for one request. */
 const READING_MS = 500
 
 /** @returns the high watermark of each partition; -1: not known */
@@ -39,7 +39,7 @@ export function latestOffsets(broker: Broker, { topicId, partitions }: Partition
   })
 }
 
-/** @returns the number of records that wait behind each position; -1: not known */
+/** @returns the lag in records for each position; -1 if unknown */
 export function lagsAt(broker: Broker, positions: readonly GroupPosition[]): Promise<readonly number[]> {
   return fromLeaders(broker, positions, async (leader, own) => {
     const answer = await broker.ask(leader, 'latestOffsets', { topicId: ZERO_UUID, partitions: [], positions: own })
@@ -47,7 +47,7 @@ export function lagsAt(broker: Broker, positions: readonly GroupPosition[]): Pro
   })
 }
 
-/** Asks each leader once, and returns a number for each target. */
+/** Sends one request to each leader, and returns the results in the order of `targets`. A missing result is -1. */
 async function fromLeaders<T extends { readonly topicId: Uuid; readonly partition: number }>(
   { image }: Broker,
   targets: readonly T[],
@@ -67,7 +67,7 @@ async function fromLeaders<T extends { readonly topicId: Uuid; readonly partitio
   return targets.map(target => found.get(target) ?? UNKNOWN)
 }
 
-/** Answers for the partitions that this broker leads. */
+/** Returns the high watermarks and lags of the requested partitions, or -1 for those that this broker does not lead. */
 export async function answerLatestOffsets(
   { env: { clock }, image, replicas }: Broker,
   { topicId, partitions, positions }: PartitionsOfTopic & { readonly positions: readonly GroupPosition[] },
@@ -83,7 +83,7 @@ export async function answerLatestOffsets(
     return replica === undefined ? [] : [{ index, replica, offset: position.offset }]
   })
   const until = clock.now() + READING_MS
-  // Recent batches are read from memory, which by itself would give no other work a turn.
+  // Yield before each read. Recent batches come from memory, so the reads alone would never let other requests run.
   const mayRead = async () => clock.now() < until && (await new Promise<true>(resolve => clock.turn(() => resolve(true))))
   const lags = positions.map(() => UNKNOWN)
   for (const [i, lag] of (await localLags(local, LAG_LIMITS, mayRead)).entries()) lags[local[i]!.index] = lag

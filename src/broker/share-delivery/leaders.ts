@@ -1,4 +1,4 @@
-// Tells a member of a share group the leaders of partitions that it sought here in vain.
+// Builds the current-leader hints in share responses, for partitions that this broker does not lead.
 import { FENCED_LEADER_EPOCH, NOT_LEADER_OR_FOLLOWER } from '../../protocol/errors.ts'
 import type { Broker, BrokerEndpoint } from '../broker.ts'
 import type { ShareTarget } from './share-sessions.ts'
@@ -13,7 +13,7 @@ const NO_LEADER_HINT: Leader = { leaderId: 0, leaderEpoch: 0 }
 export function leadersElsewhere(broker: Broker, listenerName: string) {
   const ids = new Set<number>()
   return {
-    /** @returns the leader of a partition that had this error */
+    /** Returns the partition's current leader if `errorCode` is a leadership error, and remembers that leader for `endpoints`. */
     note({ topicId, partition }: ShareTarget, errorCode: number): Leader {
       if (errorCode !== NOT_LEADER_OR_FOLLOWER && errorCode !== FENCED_LEADER_EPOCH) return NO_LEADER_HINT
       const state = broker.image.topicsById.get(topicId)?.partitions[partition]

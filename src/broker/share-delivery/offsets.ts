@@ -1,5 +1,5 @@
-// The offsets of share groups for administrators: the first offset of each partition that is not done, and the number of records that are
-// left. Facts: KIP-932, KIP-1226 (lag); Kafka's GroupCoordinatorService.
+// Reads and deletes the start offsets of share groups for the admin APIs, and computes their lag. Sources: KIP-932, KIP-1226 (lag); Kafka's
+// GroupCoordinatorService.
 import type { StartedTopic } from '../../coordinators/group/share-group/group.ts'
 import { errorMessage, NONE } from '../../protocol/errors.ts'
 import type { Uuid } from '../../util/uuid.ts'
@@ -14,17 +14,17 @@ export function startedTopics({ groups }: Broker, groupId: string): ReadonlyMap<
   })
 }
 
-/** Where a share group stands in a partition. */
+/** A share group's start offset and lag in one partition. */
 export interface ShareOffset {
   readonly errorCode: number
   /** -1 if the group has not begun to read the partition. */
   readonly startOffset: number
   readonly leaderEpoch: number
-  /** The offsets from there on that are not done; -1 if not known. */
+  /** Number of offsets from `startOffset` on that are not yet acknowledged or archived; -1 if unknown. */
   readonly lag: number
 }
 
-/** In the order of the partitions. */
+/** Returns the group's start offset and lag for each partition, in the order of `topic.partitions`. */
 export async function shareOffsets(broker: Broker, groupId: string, topic: PartitionsOfTopic): Promise<ShareOffset[]> {
   const { topicId, partitions } = topic
   const states = await broker.shares!.states.ask(
@@ -54,7 +54,7 @@ export async function deleteOf({ shares }: Broker, groupId: string, topics: Read
   return answers.find(({ errorCode }) => errorCode !== NONE)?.errorCode ?? NONE
 }
 
-/** The answer to an administrator's change of offsets that is refused as a whole. */
+/** Builds the top-level error response of AlterShareGroupOffsets and DeleteShareGroupOffsets. */
 export function refusedChange(errorCode: number, message = errorMessage(errorCode)) {
   return { errorCode, errorMessage: message, responses: [] }
 }

@@ -1,11 +1,11 @@
-// A partition that this broker leads, as one share group reads it (KIP-932, KIP-1191). The functions do no I/O: share-partition.ts passes
-// them events and performs their effects. The states of single records are in in-flight.ts.
-// - The state comes from the share coordinator when the partition is first used, and is stored there after each change.
-// - One write is under way at a time. Acknowledgements that arrive meanwhile share the next one.
-// - Records that have failed go to the dead letter topic, if the group has one, after they were stored as failed.
+// The state machine of a share partition: one partition that this broker leads, as read by one share group (KIP-932, KIP-1191).
+// It does no I/O: share-partition.ts feeds it events and performs its effects. The states of single records are in in-flight.ts.
+// - The state is loaded from the share coordinator on first use, and is written back after each change.
+// - One write is in flight at a time. Acknowledgements that arrive meanwhile share the next write.
+// - Failed records are first stored as failed, and then copied to the group's dead letter topic, if it has one.
 //
 //   used ◀──▶ retiring ──▶ closed       `retiring`: no session reads the partition. `step` has all the reasons for `closed`.
-//     └──────────────────────▲          A closed partition still finishes its writes, so that every acknowledgement is answered.
+//     └──────────────────────▲          A closed partition still finishes its writes, so every acknowledgement gets a response.
 import type { ShareReading } from '../../config/config.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import {
@@ -36,7 +36,7 @@ export interface Outcome {
   readonly errorMessage: string | null
 }
 
-/** The replica as the rules see it. It changes by itself, between two events. */
+/** A live view of the leader replica. Its fields can change between two events. */
 export interface LedReplica {
   readonly isServing: boolean
   readonly leaderEpoch: number
@@ -45,20 +45,23 @@ export interface LedReplica {
 
 export interface SharePartitionState {
   readonly replica: LedReplica
-  /** The leadership that this state belongs to. A new one begins with a new state. */
+  /** The leader epoch in which this state was created. A new epoch needs a new state. */
   readonly leaderEpoch: number
   phase: 'used' | 'retiring' | 'closed'
   /** Undefined until the state is loaded. */
   records: InFlight | undefined
   /** Why the state could not be loaded. */
   failure: Outcome | undefined
-  /** Set while a fetch request reads the log: the members that have left since. Other requests wait, because they would read the same. */
+  /**
+   * Set while a fetch reads the log, and lists the members that have left since the read began. It also acts as a lock: other fetches wait,
+   * because they would read the same records.
+   */
   leftDuringRead: string[] | undefined
-  /** Number of the writes to the share coordinator that have begun. It is also the number of the last one. */
+  /** Number of writes to the share coordinator that were started, which is also the sequence number of the latest write. */
   writeCount: number
-  /** Set while a write is under way: the requests that its end answers. */
+  /** Set while a state write is in flight: the ids of the requests that get their response when it completes. */
   storing: readonly number[] | undefined
-  /** Set while there are changes that no write has taken yet: the requests that wait for them. */
+  /** Set while changes wait for the next state write: the ids of the requests that made them. */
   unstored: number[] | undefined
   /** Set while failed records are being written to the dead letter topic, or wait for the next try. */
   deadLetters: { readonly writing: FailedRange | undefined; readonly pause: GrowingPause } | undefined
@@ -76,13 +79,13 @@ interface Timed extends WithSettings {
 export type SharePartitionEvent =
   | ({ readonly type: 'loaded' } & Pick<InFlightState, 'startOffset' | 'runs'> & WithSettings)
   | { readonly type: 'loadFailed'; readonly errorCode: number }
-  /** The start offset is to be stored, although no record has changed. */
+  /** Requests a write of the start offset, even though no record has changed. */
   | { readonly type: 'startNeeded' }
-  /** A fetch request wants to read. After the effect `read`, one of the next two events is due. */
+  /** A fetch wants to read. If it gets the effect `read`, it must follow up with `recordsRead` or `readGivenUp`. */
   | ({ readonly type: 'fetch' } & WithSettings)
   | ({ readonly type: 'recordsRead'; readonly found: Omit<Acquisition, 'lockedUntil'> } & Timed)
   | { readonly type: 'readGivenUp' }
-  /** The effect `answer` with the number of the request follows, now or after a write. */
+  /** A member acknowledges records. A `respond` effect with the same `request` follows, at once or after the state write. */
   | ({
       readonly type: 'acknowledge'
       readonly request: number
@@ -92,12 +95,12 @@ export type SharePartitionEvent =
   | ({ readonly type: 'memberLeft'; readonly memberId: string } & WithSettings)
   | ({ readonly type: 'lockTimer' } & Timed)
   | { readonly type: 'stored'; readonly errorCode: number }
-  /** @param lastOffset  the last offset for which nothing is left to do; undefined: the topic takes no records now */
+  /** A dead letter write has finished. `lastOffset` is the last offset written or dropped; undefined if the write must be retried. */
   | { readonly type: 'deadLettersWritten'; readonly lastOffset: number | undefined }
   | { readonly type: 'pauseEnded' }
   /** A member opens a session with this partition. */
   | { readonly type: 'sessionOpened' }
-  /** A session reads the partition, or none does any more. */
+  /** `used`: a session has added the partition. `retired`: the last session has removed it. */
   | { readonly type: 'used' | 'retired' }
   /** The broker closes, or a new state takes the place of this one. */
   | { readonly type: 'close' }
@@ -108,15 +111,15 @@ export type SharePartitionEffect =
   /** The member of the fetch request gets these records. */
   | { readonly type: 'locked'; readonly ranges: readonly AcquiredRange[] }
   | { readonly type: 'answer'; readonly request: number; readonly verdict: Outcome }
-  /** Parked fetch requests are to look again. */
+  /** Wake the waiting fetch requests, so that they try to read again. */
   | { readonly type: 'wake' }
-  /** `lockDeadline` may have changed. `lockTimer` is due at that time. */
+  /** Set the timer to `lockDeadline`, which may have changed, and send the event `lockTimer` when it fires. */
   | { readonly type: 'setLockTimer' }
-  /** `stored` is due. */
+  /** Write this state to the share coordinator, and then send the event `stored`. */
   | { readonly type: 'store'; readonly state: InFlightState }
-  /** `deadLettersWritten` is due. */
+  /** Write these records to the dead letter topic, and then send the event `deadLettersWritten`. */
   | { readonly type: 'writeDeadLetters'; readonly failed: FailedRange }
-  /** `pauseEnded` is due after this time. */
+  /** Send the event `pauseEnded` after this time. */
   | { readonly type: 'pause'; readonly ms: number }
   /** The partition is closed, and no session reads it. */
   | { readonly type: 'forget' }
@@ -129,14 +132,14 @@ interface Step {
   readonly effects: SharePartitionEffect[]
 }
 
-/** Between tries to write to the dead letter topic. */
+/** The backoff between attempts to write to the dead letter topic. */
 const DEAD_LETTER_PAUSES = { firstMs: 100, longestMs: 10_000 }
-/** After these errors of a write, the state here is worth nothing. */
+/** Errors of a state write that mean that the in-memory state is stale and must be discarded. */
 const FENCING: ReadonlySet<number> = new Set([FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH, GROUP_ID_NOT_FOUND])
 const WAKE: SharePartitionEffect = { type: 'wake' }
 const SET_LOCK_TIMER: SharePartitionEffect = { type: 'setLockTimer' }
 
-/** `loaded` or `loadFailed` is due. */
+/** Creates the initial state. The caller must load the stored state, and then send the event `loaded` or `loadFailed`. */
 export function newSharePartition(replica: LedReplica): SharePartitionState {
   return {
     replica,
@@ -152,7 +155,7 @@ export function newSharePartition(replica: LedReplica): SharePartitionState {
   }
 }
 
-/** Whether the group may use the partition. */
+/** Whether this state is still usable: it is not closed, and this broker still leads in the same leader epoch. */
 export function isValid({ phase, replica, leaderEpoch }: SharePartitionState): boolean {
   return phase !== 'closed' && replica.isServing && replica.leaderEpoch === leaderEpoch
 }
@@ -173,7 +176,7 @@ export function step(partition: SharePartitionState, event: SharePartitionEvent)
   return at.effects
 }
 
-/** The events that close a partition although sessions may read it. Their next fetch request begins a new one. */
+/** Whether the event closes the share partition even if sessions still read it. Their next fetch loads it again. */
 function isClosedBy(partition: SharePartitionState, event: SharePartitionEvent): boolean {
   switch (event.type) {
     case 'close':
@@ -183,17 +186,17 @@ function isClosedBy(partition: SharePartitionState, event: SharePartitionEvent):
       return FENCING.has(event.errorCode)
     case 'lockTimer':
     case 'acknowledge':
-      // The locks are of an earlier leadership, or of an earlier state.
+      // If leadership has changed or the state is not loaded, the event refers to locks that no longer exist.
       return !isValid(partition) || partition.records === undefined
     case 'sessionOpened':
-      // While the group had no members, an administrator may have set another offset.
+      // Reload an idle partition: an administrator may have changed its offset while the group was empty.
       return isIdle(partition)
     default:
       return false
   }
 }
 
-/** A partition that no session reads stays open only for this work, and only within its leadership. */
+/** Whether a partition without sessions must stay open, because it still has locks, reads, writes or dead letters pending. */
 function hasWorkLeft(partition: SharePartitionState): boolean {
   return isValid(partition) && (!isIdle(partition) || partition.deadLetters !== undefined)
 }
@@ -234,7 +237,7 @@ function handle(at: Step, event: SharePartitionEvent): void {
       lock(at, event)
       break
     case 'readGivenUp':
-      // A request that found too few bytes wakes no other one, or two of them would wake each other without end.
+      // Wake other fetches only if a member has left. Otherwise two fetches that find too few bytes would wake each other for ever.
       if (endRead(partition).length > 0) effects.push(WAKE)
       break
     case 'acknowledge':
@@ -270,7 +273,7 @@ function handle(at: Step, event: SharePartitionEvent): void {
   }
 }
 
-/** A client whose leader is fenced is to look for the new one. */
+/** Maps a share coordinator error to the client's error. Fencing becomes NOT_LEADER_OR_FOLLOWER, so the client refreshes its metadata. */
 function verdictOf(errorCode: number): Outcome {
   const code = errorCode === FENCED_LEADER_EPOCH || errorCode === FENCED_STATE_EPOCH ? NOT_LEADER_OR_FOLLOWER : errorCode
   return { errorCode: code, errorMessage: code === NONE ? null : errorMessage(code) }
@@ -319,7 +322,7 @@ function acknowledge(at: Step, { request, memberId, ranges, now, settings }: Eve
   else effects.push({ type: 'answer', request, verdict })
 }
 
-/** @param request  is answered when the change is stored */
+/** Schedules a state write. @param request  the id of a request that gets its response when the write completes */
 function changed(at: Step, request?: number): void {
   at.partition.unstored ??= []
   if (request !== undefined) at.partition.unstored.push(request)
@@ -348,7 +351,7 @@ function endWrite(at: Step, { errorCode }: Event<'stored'>): void {
 
 // --------------------------------------------------------------------------------------------------------------------------- dead letters
 
-/** Goes on with the first records that have failed, or ends the work when there are none. */
+/** Starts writing the first range of failed records to the dead letter topic, if there is one. */
 function writeDeadLetters({ partition, effects }: Step): void {
   const records = isValid(partition) ? partition.records : undefined
   records?.startAt(partition.replica.log.logStartOffset)

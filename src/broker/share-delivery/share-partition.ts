@@ -1,5 +1,5 @@
-// The shell of share-partition-core.ts, which has the rules and says when a share partition closes. This class asks the share coordinator,
-// writes dead letters, and keeps the timer and the requests that wait.
+// The I/O around the state machine in share-partition-core.ts. This class calls the share coordinator, writes dead letters, and owns the
+// lock timer and the waiting requests.
 import type { ShareStart } from '../../config/config.ts'
 import { ShardTimer } from '../../coordinators/runtime/shard-timer.ts'
 import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
@@ -30,7 +30,10 @@ export interface SharePartitionOptions {
   readonly states: ShareCoordinator
   readonly deadLetters: DeadLetters
   readonly settings: () => SharePartitionSettings
-  /** Whether records are deleted by the positions of groups. Otherwise a start at the earliest offset is stored with the first change. */
+  /**
+   * Whether the start offset must be stored at once, because a disk budget or retention.keep.unread deletes records by group offsets.
+   * Otherwise a group that starts at the earliest offset stores nothing until its first change.
+   */
   readonly needsStart: () => boolean
   /** Called when the partition is closed, and no session reads it. */
   readonly forget: () => void
@@ -40,19 +43,19 @@ const RETRY_MS = 100
 
 export class SharePartition {
   readonly replica: LocalReplica
-  /** Settles when the state is loaded or could not be, or when fetch requests have waited long enough for that. */
+  /** Resolves when loading the state has succeeded or failed, or after TIME.shareStart. */
   readonly started: Promise<void>
   readonly #o: SharePartitionOptions
   readonly #state: SharePartitionState
   readonly #lockTimer: ShardTimer
   /** Fetch requests that wait for records to become available again. */
   readonly #waiting = new Set<() => void>()
-  /** Acknowledgements that are not answered yet, by their numbers. */
+  /** The callbacks of acknowledgement requests that wait for their result, by request id. */
   readonly #unanswered = new Map<number, (verdict: Outcome) => void>()
   #requestCount = 0
-  /** The epoch that the share coordinator gave the state. Each write repeats it. */
+  /** The state epoch from the share coordinator. It is sent with every write, so that stale writes are fenced. */
   #stateEpoch = -1
-  /** The start offset was chosen here, and no write has taken it to the share coordinator. */
+  /** True if this broker has chosen the initial start offset, and has not yet written it to the share coordinator. */
   #hasUnstoredStart = false
 
   constructor(o: SharePartitionOptions) {
@@ -66,7 +69,7 @@ export class SharePartition {
     this.started = within(o.clock, TIME.shareStart.size, this.#load())
   }
 
-  /** Whether the group may use it. A new leadership begins with a new object. */
+  /** False once this object is closed or the leadership has changed. The caller must then create a new SharePartition. */
   get isValid(): boolean {
     return isValid(this.#state)
   }
@@ -76,7 +79,7 @@ export class SharePartition {
     return this.#state.failure
   }
 
-  /** Where the group began, or goes on: all records below are done. Undefined until that is known. */
+  /** The group's start offset: all records below it are done. Undefined until the state is loaded. */
   get startOffset(): number | undefined {
     return this.#state.records?.startOffset
   }
@@ -108,7 +111,7 @@ export class SharePartition {
     return () => void this.#waiting.delete(goOn)
   }
 
-  /** Settles when the acknowledgements are stored. */
+  /** Resolves when the acknowledgements are stored. */
   acknowledge(memberId: string, ranges: readonly Acknowledgement[]): Promise<Outcome> {
     const request = ++this.#requestCount
     const answered = new Promise<Outcome>(resolve => this.#unanswered.set(request, resolve))
@@ -126,12 +129,12 @@ export class SharePartition {
     this.#step({ type: 'used' })
   }
 
-  /** Gives back all records that the member has locked. */
+  /** Releases all records that the member has acquired. */
   release(memberId: string): void {
     this.#step({ type: 'memberLeft', memberId, settings: this.#o.settings() })
   }
 
-  /** No session reads the partition any more. `use` revokes it. */
+  /** Call it when no session reads the partition any more. It closes when its work is done, unless `use` is called first. */
   retire(): void {
     this.#step({ type: 'retired' })
   }
@@ -198,7 +201,8 @@ export class SharePartition {
       const isNew = state!.startOffset < 0
       const startOffset = isNew ? await startOf({ log, highWatermark }, start, clock) : state!.startOffset
       this.#stateEpoch = state!.stateEpoch
-      // The next leader, or the next session, would choose a later start and skip the records in between.
+      // Store the start offset before serving. Example: `latest` is 100 now, and the leader fails at 120. Without the stored 100, the next
+      // leader would start at 120 and skip 20 records.
       if (isNew && start !== 'earliest' && this.isValid) {
         const written = await this.#write({ startOffset, runs: [], doneCount: 0 })
         if (written !== NONE) throw new KafkaError(written)
@@ -221,7 +225,7 @@ export class SharePartition {
     this.#hasUnstoredStart = true
   }
 
-  /** @returns the error code */
+  /** Writes the state to the share coordinator. @returns the error code */
   async #write(records: InFlightState): Promise<number> {
     const state = { ...records, stateEpoch: this.#stateEpoch, leaderEpoch: this.#state.leaderEpoch }
     return (await this.#ask({ type: 'write', state })).errorCode
@@ -233,7 +237,7 @@ export class SharePartition {
     return answer!
   }
 
-  /** Takes at least one turn of the event loop, so that many ranges in a row hold up no other work. */
+  /** Writes one range of dead letters. Always yields to the event loop, so that many ranges in a row cannot starve other work. */
   async #writeDeadLetters(failed: FailedRange): Promise<void> {
     const { deadLetters, key, replica, clock } = this.#o
     const [lastOffset] = await Promise.all([deadLetters.write({ key, replica }, failed), nextTurn(clock)])
@@ -241,7 +245,7 @@ export class SharePartition {
   }
 }
 
-/** Where a group begins that has not read the partition yet. */
+/** Returns the initial start offset for a group that has not read the partition yet (share.auto.offset.reset). */
 async function startOf(
   { log, highWatermark }: Pick<LocalReplica, 'log' | 'highWatermark'>,
   start: ShareStart,

@@ -1,8 +1,8 @@
 // Reads records for a member of a share group and locks them for it (KIP-932). Partitions are read in the order of the request, from the
-// first record that is available. If there are too few bytes, the request waits until records arrive or are given back by other members.
-// A partition is not answered without an error before the group's start in it is stored, unless that start is the earliest offset. So the
-// group gets every record that is written after such an answer.
-// Facts: Kafka's DelayedShareFetch, ShareFetchUtils.
+// first record that is available. If there are too few bytes, the request waits until records arrive or are released by other members. A
+// partition gets a successful response only after the group's start offset is stored, unless the group starts at the earliest offset. So
+// the group receives every record that is produced after such a response.
+// Sources: Kafka's DelayedShareFetch, ShareFetchUtils.
 import { TIME } from '../../limits/budgets.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
 import type { LogSlice } from '../../log/batches/walk.ts'
@@ -57,23 +57,23 @@ interface StoredBatch extends OffsetRange {
   readonly bytes: Buffer
 }
 
-/** A partition that can be read, with or without new records. */
+/** A readable partition, which the request watches if it has to wait for records. */
 interface Awaited {
   readonly target: ShareTarget
   readonly partition: SharePartition
   readonly watch: FetchWatch
 }
 
-/** One pass over all partitions of a request. Each slice must be locked or given up. */
+/** One pass over all partitions of a request. It must end with `lock` or `giveUp`, or other fetches cannot read its partitions. */
 interface Pass {
   readonly failed: ShareRead[]
   readonly slices: Slice[]
   readonly awaited: Awaited[]
-  /** Loads of remote records that partitions wait for. */
+  /** Downloads from remote storage that this request waits for. */
   readonly loads: RemoteLoad[]
 }
 
-/** A request as it is read. */
+/** The context for reading the partitions of one ShareFetch request. */
 interface Reading {
   readonly broker: Broker
   readonly shares: ShareSessions
@@ -83,10 +83,10 @@ interface Reading {
   readonly budget: ReadBudget
 }
 
-/** Number of partitions between two chances for other requests. */
+/** The request checks whether to yield to other requests once per this many partitions. */
 const PART = 128
 
-/** @returns undefined when the client has gone */
+/** Reads and acquires records for a ShareFetch, waiting up to maxWaitMs. @returns undefined if the client has disconnected */
 export function readShares(
   broker: Broker,
   shares: ShareSessions,
@@ -107,7 +107,7 @@ export function readShares(
       await park(broker, untilStarted(unstarted()), context)
       pass = await readPass(reading)
     }
-    // A member that cannot acknowledge records gets none: each delivery counts towards the limit of a record.
+    // Acquire nothing on a closing connection. The member could not acknowledge the records, but their delivery count would still rise.
     const isLeaving = context.connection.isEnding === true
     const isLast = isLeaving || occasion === 'answer now'
     if (isLast || pass.failed.length > 0 || budget.answerBytes >= minBytes) {
@@ -121,7 +121,7 @@ export function readShares(
   })
 }
 
-/** A wait that no records end. */
+/** Builds a wait for these share partitions to load their state. New records do not end this wait. */
 function untilStarted(awaited: readonly Awaited[]): Parking {
   const wait = (goOn: () => void) => {
     let isWaiting = true
@@ -161,7 +161,7 @@ async function readPass(reading: Reading): Promise<Pass> {
 }
 
 /**
- * While the remote store is away a partition has no records, and no error: an error would end the wait, and the member would ask in a loop.
+ * Starts a read. If remote storage is unreachable, the partition looks empty, because an error would make the member retry in a tight loop.
  * @returns the offset from which the partition is to be read; undefined: it has no records now, or the budget is used up
  */
 function beginRead({ isCommitted, budget }: Reading, { slices, loads }: Pass, partition: SharePartition): number | undefined {
@@ -203,7 +203,7 @@ async function readSlice(
     releaseAll(log?.bufferRefs ?? [])
     partition.giveUp()
     if (!(error instanceof KafkaError)) throw error
-    // Retention has deleted the records. The next try begins at the new start of the log.
+    // OFFSET_OUT_OF_RANGE is not reported: retention has deleted the records, and the next read begins at the new log start offset.
     if (error.code !== OFFSET_OUT_OF_RANGE) pass.failed.push(refused(target, error.code))
     return 0
   }

@@ -1,5 +1,5 @@
 // The members of share groups that fetch from this broker, and the partitions that they read here (KIP-932). A member is known by its group
-// and its id. Its session ends with its connection, and then others get the records that it has locked. Facts: Kafka's ShareSessionCache,
+// and its id. Its session ends with its connection, and then others get the records that it has locked. Sources: Kafka's ShareSessionCache,
 // SharePartitionManager.
 import type { Config } from '../../config/config.ts'
 import { groupSetting, shareReading } from '../../config/config.ts'
@@ -35,7 +35,7 @@ export interface ShareMemberId {
 interface ShareSession extends ShareMemberId {
   /** The epoch of the next request. */
   epoch: number
-  /** By topic id and partition. */
+  /** The session's partitions, keyed by topic id and partition. */
   readonly targets: Map<string, ShareTarget>
   readonly stopListening: () => void
 }
@@ -50,12 +50,12 @@ interface ShareSessionsOptions {
 }
 
 const MAX_MEMBER_ID = 36
-/** The epoch of the first request of a session, and that of the last one. */
+/** The session epochs with which a request opens or closes a share session. */
 export const OPENS = 0
 export const CLOSES = -1
 
 export class ShareSessions {
-  /** Keeps the states of the groups. */
+  /** The share coordinator, which stores the delivery state of all share groups. */
   readonly states: ShareCoordinator
   readonly #deadLetters: DeadLetters
   readonly #env: Env
@@ -65,7 +65,7 @@ export class ShareSessions {
   readonly #sessions = new Map<string, ShareSession>()
   /** Number of sessions that read a partition, by group and partition. */
   readonly #readers = new Map<string, number>()
-  /** The targets of all sessions together. */
+  /** Total number of partitions in all sessions. */
   #targetCount = 0
   readonly #partitions = new Map<string, SharePartition>()
 
@@ -96,9 +96,9 @@ export class ShareSessions {
   // ------------------------------------------------------------------------------------------------------------------------------ sessions
 
   /**
-   * Begins a fetch request.
+   * Opens or updates the member's session for a ShareFetch.
    * @returns the partitions of the session, in the order in which they were added
-   * @throws KafkaError
+   * @throws KafkaError if the session or its epoch is invalid, or a session limit is reached
    */
   fetch(
     member: ShareMemberId,
@@ -133,7 +133,7 @@ export class ShareSessions {
     this.#partitions.get(name)?.use()
   }
 
-  /** A partition that nobody reads any more retires. */
+  /** Removes a partition from a session. If no other session reads it, the share partition closes once its work is done. */
   #remove({ groupId, targets }: ShareSession, target: ShareTarget): void {
     if (!targets.delete(keyOf(target))) return
     this.#targetCount--
@@ -151,7 +151,7 @@ export class ShareSessions {
     if (this.#targetCount + count > COUNTS.sharedPartitions.size) throw new KafkaError(SHARE_SESSION_LIMIT_REACHED)
   }
 
-  /** Begins a request that only acknowledges records. @throws KafkaError */
+  /** Checks and advances the session epoch for a ShareAcknowledge. @throws KafkaError if the session or its epoch is invalid */
   acknowledge(member: ShareMemberId, epoch: number): void {
     if (epoch === OPENS) throw new KafkaError(INVALID_SHARE_SESSION_EPOCH)
     this.#next(member, epoch)
@@ -166,7 +166,7 @@ export class ShareSessions {
     return session
   }
 
-  /** Ends the session of a member, if it has one, and gives back its records. */
+  /** Ends the session of a member, if it has one, and releases its acquired records. */
   leave(member: ShareMemberId): void {
     const session = this.#sessions.get(nameOf(member))
     if (session !== undefined) this.#end(session)
@@ -184,7 +184,10 @@ export class ShareSessions {
 
   // ---------------------------------------------------------------------------------------------------------------------------- partitions
 
-  /** The partition as the group reads it here. Undefined if it is not in the member's session any more: nothing would close it. */
+  /**
+   * Returns the group's share partition, creating it if needed. Returns undefined if the partition has left the member's session, because a
+   * share partition without a session would never be closed.
+   */
   open(member: ShareMemberId, replica: LocalReplica): SharePartition | undefined {
     if (this.#sessions.get(nameOf(member))?.targets.has(keyOf(replica)) !== true) return undefined
     const { groupId } = member
@@ -215,7 +218,7 @@ export class ShareSessions {
     return opened
   }
 
-  /** Undefined: the group does not read it here. */
+  /** Returns the group's share partition, or undefined if it is not open on this broker. */
   find(groupId: string, { topicId, partition }: ShareTarget): SharePartition | undefined {
     return this.#partitions.get(textOf({ groupId, topicId, partition }))
   }
@@ -226,7 +229,7 @@ export class ShareSessions {
   }
 }
 
-/** Clients make the ids of their members: a UUID as text. */
+/** Validates a member id. Clients generate it, normally as a UUID string. */
 export function isMemberId(memberId: string | null): memberId is string {
   return memberId !== null && memberId !== '' && memberId.length <= MAX_MEMBER_ID
 }

@@ -58,11 +58,11 @@ function check({ shares, image }: Broker, topicId: Uuid, { partition, leaderEpoc
   if (shares === undefined) return UNSUPPORTED_VERSION
   const known = image.topicsById.get(topicId)?.partitions[partition]
   if (known === undefined) return UNKNOWN_TOPIC_OR_PARTITION
-  // A stored epoch that no leader has had would fence the real leader.
+  // Reject a future leader epoch: once stored, it would fence the real leader.
   return leaderEpoch > known.leaderEpoch ? UNKNOWN_LEADER_EPOCH : NONE
 }
 
-/** Each API sends some of these fields. */
+/** Builds a partition's result with the fields of all five share state APIs. Each API encodes only its own fields. */
 function resultOf({ partition }: Partition, { errorCode, state }: ShareAnswer) {
   return {
     partition,

@@ -11,7 +11,7 @@ const QUESTION = schema('question about the local start of a log', '0', {
 const ANSWER = schema('local start of a log', '0', {
   flex: 0,
   fields: {
-    /** None if the broker does not lead in that epoch, or has no remote records. */
+    /** At most one entry. Empty if this broker is not the leader in the requested epoch, or has no remote records. */
     starts: arr({ logStartOffset: i64, localStartOffset: i64, epochs: arr({ epoch: i32, startOffset: i64 }), producers: bytes }),
   },
 })
@@ -30,7 +30,7 @@ export async function answerLocalStart({ image, replicas }: Broker, question: Qu
     const isCurrent = start !== undefined && replica.leader?.leaderEpoch === question.leaderEpoch
     return { starts: isCurrent ? [{ ...start, epochs: [...start.epochs] }] : [] }
   } catch (error) {
-    // The log cannot be read, and has said so.
+    // The log is unreadable, and has already reported the error.
     if (error instanceof KafkaError) return { starts: [] }
     throw error
   }

@@ -1,5 +1,5 @@
-// Applies local.retention.ms and local.retention.bytes, on leaders and followers: archived segments beyond them leave the disk. It runs at
-// an interval, and when more was archived. Retention of both tiers together is that of all topics (../maintenance/retention.ts).
+// Enforces local.retention.ms and local.retention.bytes on leaders and followers, by deleting the local copies of archived segments. It
+// runs periodically, and whenever more segments were archived. Total retention is enforced by ../maintenance/retention.ts.
 
 import { topicValue } from '../../config/config.ts'
 import type { Timer } from '../../env/env.ts'
@@ -8,7 +8,7 @@ import { configLayers } from '../../metadata/decide/decision.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 
-/** Partitions that wait for the store at the same time. */
+/** Number of partitions that query the object store concurrently. */
 const AT_ONCE = 8
 
 type TieringBroker = Pick<Broker, 'env' | 'nodeId' | 'config' | 'image' | 'replicas' | 'grants'>
@@ -23,11 +23,11 @@ export class TieringTask {
   readonly #broker: TieringBroker
   readonly #o: TieringOptions
   #timer: Timer | undefined
-  /** Topics of which the log has said that they inherit compaction. */
+  /** Topics for which the warning about an inherited log.cleanup.policy=compact was already logged. */
   readonly #warnedOf = new Set<string>()
-  /** again: more was archived during the run. */
+  /** `again` means that more segments were archived during the current run, so another run follows at once. */
   #phase: 'waiting' | 'running' | 'again' | 'closed' = 'waiting'
-  /** The time of the next run at the interval. */
+  /** The time of the next periodic run. */
   #dueMs = 0
 
   constructor(broker: TieringBroker, o: TieringOptions) {
@@ -36,13 +36,13 @@ export class TieringTask {
     this.#runIn(0)
   }
 
-  /** Does not wait for a run, because that may wait for the store. The run touches no log after this. */
+  /** Stops the task. It does not wait for the current run, which may hang on the object store. That run changes no log afterwards. */
   close(): void {
     this.#phase = 'closed'
     this.#timer?.cancel()
   }
 
-  /** The archive has more segments. */
+  /** Schedules an extra run. Call it when more segments have been archived. */
   runSoon(): void {
     if (this.#phase === 'running') this.#phase = 'again'
     else if (this.#phase === 'waiting') this.#runIn(0)
@@ -63,7 +63,7 @@ export class TieringTask {
 
   async #run(): Promise<void> {
     const { env, config, image, replicas } = this.#broker
-    // Only runs at the interval close segments. Each closed segment leads to a manifest, and so to another run.
+    // Only periodic runs roll segments. A rolled segment is archived, which triggers another run, so rolling on every run would loop.
     const isDue = env.clock.now() >= this.#dueMs
     if (isDue)
       this.#dueMs = env.clock.now() + Math.min(config['remote.log.manager.task.interval.ms'], config['log.retention.check.interval.ms'])
@@ -77,7 +77,9 @@ export class TieringTask {
     await Promise.all(Array.from({ length: AT_ONCE }, work))
   }
 
-  /** The controller refuses such a default, but it cannot refuse the settings with which a broker starts. */
+  /**
+   * Warns once if a tiered topic inherits compaction. The controller rejects that as a dynamic default, but cannot check static configs.
+   */
   #warnOfCompaction(topic: string): void {
     const { env, config, image, nodeId } = this.#broker
     const policy = topicValue(config, configLayers(image, nodeId, topic), 'cleanup.policy')
@@ -99,7 +101,7 @@ export class TieringTask {
     if (this.#phase === 'closed' || log.refusal !== undefined) return
     if (copies.archivedOffset > archivedOffset) this.#broker.grants.own?.decideSoon()
     const { lastStableOffset, isServing } = replica
-    // No error needs handling here: a failing disk has already stopped the node, and a deleted log is done.
+    // Errors can be ignored: either the disk failed, which stops the node, or the log is being deleted.
     if (isServing) await followDeletion(replica, copies.deletedOffset).catch(() => {})
     await log.tiers
       .expireLocal({ lastStableOffset, mayRoll: mayRoll && isServing, nowMs: this.#broker.env.clock.wallTime() })
@@ -107,7 +109,10 @@ export class TieringTask {
   }
 }
 
-/** An earlier leader has moved its start and died before this replica knew. The archive may have dropped those records. */
+/**
+ * Advances the log start offset to the one in the archive. A previous leader may have deleted records and died before this replica learned
+ * of it, and the archive may no longer have them.
+ */
 async function followDeletion(replica: LocalReplica, deletedOffset: number): Promise<void> {
   const { log } = replica
   const offset = Math.min(deletedOffset, log.localStartOffset)

@@ -1,5 +1,5 @@
-// Remote records that this broker cannot read, because it has no archive or the wrong one. A leader with such records gives way to an
-// in-sync replica that can read more of them.
+// Handles remote records that this broker cannot read, because it has no archive or the wrong one. A leader with such records hands its
+// leadership to an in-sync replica that can read more of them.
 import type { Timer } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import { NO_STORAGE_ADVICE } from '../../log/tiers.ts'
@@ -11,7 +11,9 @@ import type { Broker } from '../broker.ts'
 import type { BrokerArchive } from '../maintenance/archive.ts'
 
 const PARTITION = { topicId: uuid, partition: i32 }
-/** The question has the number of offsets that the leader cannot read, and the answer the partitions in which this broker lacks fewer. */
+/**
+ * The leader sends how many offsets it cannot read in each partition. The response lists the partitions where the receiver can read more.
+ */
 export const UNREADABLE = codecOfSchemas(
   schema('question about remote records', '0', { flex: 0, fields: { partitions: arr({ ...PARTITION, unreadableCount: i64 }) } }),
   schema('answer about remote records', '0', { flex: 0, fields: { partitions: arr(PARTITION) } }),
@@ -21,7 +23,7 @@ type Question = ReturnType<typeof UNREADABLE.request.decode>
 type Answer = ReturnType<typeof UNREADABLE.response.decode>
 
 const POLL_MS = 500
-/** While no other replica can read more, they are asked less and less often. */
+/** The backoff between requests to the other replicas, while none of them can read more than this leader. */
 const PAUSES = { firstMs: POLL_MS, longestMs: 10_000 }
 const MAX_SENTENCES = 10
 
@@ -36,7 +38,7 @@ export async function answerUnreadable({ replicas }: Broker, archive: BrokerArch
       const replica = replicas.replicaOf(topicId, partition)
       return replica !== undefined && unreadableCount(archive, replica) < count
     })
-  // The store may be away for all brokers, and only the leader has tried to read.
+  // Probe the object store first. It may be down for all brokers, and a follower would not have noticed, since it has not read from it.
   if (better().length > 0) await archive?.checkStore()
   return { partitions: better() }
 }
@@ -52,7 +54,7 @@ export class GiveWayTask {
   readonly #pause = new GrowingPause(PAUSES)
   /** Undefined after `close`. */
   #timer: Timer | undefined
-  /** The leaderships that the last question was about, and when it may be repeated. */
+  /** Identifies the partitions, epochs and ISRs of the last request, and says when the same request may be repeated. */
   #asked = { key: '', untilMs: 0 }
 
   constructor(broker: Broker, o: GiveWayOptions) {
@@ -92,7 +94,7 @@ export class GiveWayTask {
       answers.set(id, await this.#broker.ask(id, 'unreadable', { partitions: lacking.filter(({ others }) => others.includes(id)) }))
     })
     await Promise.all(asking)
-    // One failed request of a store that is otherwise well moves no leader.
+    // Probe the object store again, so that a single failed read does not cause a leader change.
     if ([...answers.values()].some(answer => answer?.partitions.length)) await this.#o.archive?.checkStore()
     for (const { replica, topic, topicId, partition, leaderEpoch, others } of lacking) {
       const successors = others.filter(id =>
@@ -110,7 +112,7 @@ export class GiveWayTask {
   }
 }
 
-/** @param cause  continues the sentence, and may end with an advice */
+/** Builds the operator's message about unreadable offsets. @param cause  the text after "cannot be read:", which may include advice */
 export function unreadableText(
   { topic, partition }: LocalReplica,
   { startOffset, endOffset }: { readonly startOffset: number; readonly endOffset: number },
@@ -120,7 +122,7 @@ export function unreadableText(
   return `offsets ${startOffset} to ${endOffset - 1} of ${topic}-${partition} cannot be read: ${cause}. ${giveUp}`
 }
 
-/** For a node without tiered storage: a sentence for each log with remote records. */
+/** For a node without tiered storage: returns a warning for each log that has remote records, which the node cannot read. */
 export function withoutStorageTexts(replicas: readonly LocalReplica[]): string[] {
   const cause = `they are only in the archive, so ${NO_STORAGE_ADVICE}`
   const tiered = replicas.filter(({ log }) => log.tiers.hasRemote)
@@ -129,7 +131,7 @@ export function withoutStorageTexts(replicas: readonly LocalReplica[]): string[]
   )
 }
 
-/** @param sentences  those on partitions come last */
+/** Shortens a long list of warnings, and sums up the rest as "N more partitions". Per-partition warnings must come last in the list. */
 export function limitedSentences(sentences: readonly string[]): string[] {
   const restCount = sentences.length - MAX_SENTENCES
   return restCount <= 1

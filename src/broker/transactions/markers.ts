@@ -1,6 +1,6 @@
-// Writes transaction markers to the partitions that this broker leads. An answer comes when the marker is below the high watermark.
-// In __consumer_offsets, a marker also decides about the offsets that were committed in the transaction: the group coordinator writes it.
-// Facts: KafkaApis.handleWriteTxnMarkersRequest.
+// Writes transaction markers to the partitions that this broker leads. The response is sent when the marker is below the high watermark.
+// In __consumer_offsets, a marker also commits or aborts the transaction's offsets, so the group coordinator writes it.
+// Sources: KafkaApis.handleWriteTxnMarkersRequest.
 import { OFFSETS_TOPIC } from '../../coordinators/group/records.ts'
 import type { WriteTxnMarkers } from '../../protocol/api/27-write-txn-markers.ts'
 import { NONE, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
@@ -11,7 +11,7 @@ import type { Broker } from '../broker.ts'
 
 type Marker = RequestOf<typeof WriteTxnMarkers>['markers'][number]
 
-/** If replicas are missing for this long, the caller has to ask again. */
+/** Maximum wait for replication. After it, the caller gets REQUEST_TIMED_OUT and must retry. */
 const MAX_WAIT_MS = 5000
 
 export async function writeMarkers(
@@ -45,7 +45,7 @@ export function writeMarker(broker: Broker, marker: Omit<Marker, 'topics'>, name
   return result.ok ? replicated(broker, replica, result.lastOffset + 1) : result.errorCode
 }
 
-/** Settles with NONE when the offset is below the high watermark. */
+/** Resolves with NONE when the high watermark reaches `endOffset`, or with an error code after a timeout or a leader change. */
 export function replicated({ env }: Broker, replica: LocalReplica, endOffset: number): Promise<number> {
   return new Promise(resolve => {
     const timer = env.clock.setTimer(MAX_WAIT_MS, () => resolve(REQUEST_TIMED_OUT))

@@ -1,5 +1,5 @@
-// The leader of a partition ends a transaction that its coordinator has lost in a split of the metadata
-// (src/node/recovery/split-transactions.ts). A log knows no transactional ids, so the leader asks all coordinators for the producer id.
+// Ends orphaned transactions: those that are open in a partition, but that the coordinator has lost in a split brain of the metadata quorum
+// (src/node/recovery/split-transactions.ts). A log has no transactional ids, so the leader asks all coordinators by producer id.
 import type { TransactionCoordinator } from '../../coordinators/transaction/coordinator.ts'
 import { TRANSACTIONS_TOPIC } from '../../coordinators/transaction/records.ts'
 import { includesAll, MAX_EPOCH } from '../../coordinators/transaction/transaction.ts'
@@ -16,7 +16,7 @@ export const END_ORPHAN = codecOfSchemas(
       topicId: uuid,
       partition: i32,
       producerId: i64,
-      /** The transaction began before this offset. Later ones of the producer are not meant. */
+      /** Only a transaction that began below this offset is ended. The producer's later transactions are left alone. */
       endOffset: i64,
       commits: bool,
     },
@@ -42,7 +42,7 @@ export const FIND_TRANSACTION = codecOfSchemas(
       errorCode: i16,
       /** True if a coordinator will write a marker of the producer to the partition. */
       isAwaited: bool,
-      /** True if the coordinator has lost epochs of the producer that the partition knows. */
+      /** True if the coordinator's epoch for this producer is lower than the partition's. */
       isBehind: bool,
     },
   }),
@@ -52,7 +52,7 @@ export type Orphan = ReturnType<typeof END_ORPHAN.request.decode>
 type Search = ReturnType<typeof FIND_TRANSACTION.request.decode>
 type Found = ReturnType<typeof FIND_TRANSACTION.response.decode>
 
-/** @returns `isEnded` is false if the caller must ask again */
+/** Writes the marker for an orphaned transaction, unless a coordinator will. If `isEnded` is false, the caller must retry. */
 export async function endOrphan(broker: Broker, orphan: Orphan): Promise<{ isEnded: boolean }> {
   const { topicId, partition, producerId, endOffset, commits } = orphan
   const replica = broker.replicas.replicaOf(topicId, partition)
@@ -68,7 +68,7 @@ export async function endOrphan(broker: Broker, orphan: Orphan): Promise<{ isEnd
   if (found.isAwaited || producer.transactionFirstOffset !== startOffset || producer.epoch !== epoch) return { isEnded: false }
   const marker = {
     producerId,
-    // As after a timeout, an abort fences the producer.
+    // An abort bumps the epoch to fence the producer, as a transaction timeout does.
     producerEpoch: commits ? epoch : Math.min(MAX_EPOCH, epoch + 1),
     coordinatorEpoch: Math.max(0, producer.coordinatorEpoch),
     transactionResult: commits,
@@ -77,15 +77,15 @@ export async function endOrphan(broker: Broker, orphan: Orphan): Promise<{ isEnd
   const result = commits ? 'committed' : 'aborted'
   if ((await writeMarker(broker, marker, topic, partition)) === NONE)
     broker.env.logger.log('warn', 'ended a transaction of another history', { topic, partition, producerId, startOffset, result })
-  // The coordinator may be behind the epoch of this marker.
+  // Make the caller retry: the next call checks whether the coordinator's producer epoch is now lower than this marker's.
   return { isEnded: false }
 }
 
-/** @returns undefined unless all of them are certain */
+/** Asks all transaction coordinators about a producer. @returns undefined if any of them cannot give a reliable result */
 async function askCoordinators(broker: Broker, search: Omit<Search, 'statePartitions'>): Promise<Found | undefined> {
   const { topics, brokers } = broker.image
   const partitions = topics.get(TRANSACTIONS_TOPIC)?.partitions ?? []
-  // A broker that is down may still bring the records of the coordinator.
+  // Wait while any replica of __transaction_state is down: it may come back with the records of this transaction.
   if (partitions.some(({ leader, replicas }) => leader === -1 || replicas.some(id => brokers.get(id)?.fenced))) return undefined
   const asked = [...new Set(partitions.map(({ leader }) => leader))].map(id => {
     const statePartitions = partitions.filter(({ leader }) => leader === id).map(({ partition }) => partition)
@@ -104,7 +104,8 @@ export async function findTransaction({ confirmations }: Broker, coordinator: Tr
   const known = all.find(each => each.producerId === producerId)
   const isAwaited = known !== undefined && includesAll(known.partitions, [{ topic, partitions: [partition] }])
   const isBehind = known !== undefined && known.producerEpoch < producerEpoch
-  // The partition would fence each producer that gets its epoch here. Once the id has expired, the next one gets a new producer id.
+  // The coordinator would hand out epochs that the partition rejects as stale. Expire the transactional id, so that its next producer gets
+  // a new producer id.
   if (isBehind) await coordinator.ask(known.transactionalId, { type: 'expire' })
   return { errorCode: NONE, isAwaited, isBehind }
 }

@@ -1,9 +1,9 @@
-// A partition takes the first batch of a transaction only if the transaction coordinator knows that the partition belongs to it. Else
-// nobody would write the marker that ends the transaction there, and consumers with read_committed would wait for ever. KIP-890;
+// A partition accepts the first batch of a transaction only if the transaction coordinator knows that the partition belongs to it.
+// Otherwise nobody would write the marker that ends the transaction there, and consumers with read_committed would wait for ever. KIP-890;
 // org.apache.kafka.server.transaction.AddPartitionsToTxnManager, UnifiedLog.analyzeAndValidateProducerState.
 // - up to version 11 of Produce the client has added the partition to the transaction, and the coordinator confirms it
 // - from version 12 on the coordinator adds the partition now
-// Later batches need no answer from the coordinator, because the log knows the open transaction.
+// Later batches need no verification, because the log knows the open transaction.
 // We differ from Kafka: if the coordinator has just died, the next one is asked. An error would cost the client its retry backoff.
 import { sleep } from '../../env/env.ts'
 import {
@@ -28,7 +28,7 @@ import type { Broker } from '../broker.ts'
 export interface TransactionPartitions {
   /**
    * Adds partitions to an open transaction, or only confirms that they belong to it.
-   * @returns error codes by `topic:partition`; none: no error
+   * @returns error codes by `topic:partition`; a partition without an entry has succeeded
    */
   addPartitions(o: {
     readonly transactionalId: string
@@ -46,7 +46,7 @@ export interface FirstBatch {
   readonly producerEpoch: number
 }
 
-/** The answer of the coordinator. It is worthless when the transaction has ended meanwhile. */
+/** The coordinator's verification result. It is no longer valid once the transaction has ended (`verification.isOver`). */
 export interface Verified {
   readonly errorCode: number
   readonly verification: Verification
@@ -56,13 +56,16 @@ export interface Verified {
 export const FIRST_VERSION_THAT_ADDS = 12
 /** The first version of Produce whose clients know TRANSACTION_ABORTABLE. */
 const FIRST_VERSION_WITH_ABORTABLE = 11
-/** Longest wait while the coordinator still ends the producer's last transaction. That usually takes a few milliseconds. */
+/** How long to retry while the coordinator completes the producer's previous transaction. That usually takes a few milliseconds. */
 const MAX_WAIT_MS = 100
 /** Longest wait after an election, while the next coordinator reads its log. */
 const MAX_LOAD_MS = 250
 const AGAIN_MS = 20
 
-/** Errors that old clients do not retry well, or take for the end of a leadership. */
+/**
+ * Transient coordinator errors. Produce reports them as NOT_ENOUGH_REPLICAS, because old clients would not retry them properly, or would
+ * mistake them for a leader change.
+ */
 const PASSING: ReadonlySet<number> = new Set([
   NETWORK_EXCEPTION,
   COORDINATOR_LOAD_IN_PROGRESS,
@@ -71,7 +74,7 @@ const PASSING: ReadonlySet<number> = new Set([
   REQUEST_TIMED_OUT,
 ])
 
-/** Asks the coordinator once for each producer. @param version  of the Produce request */
+/** Verifies the batches with the coordinator, in one request per producer. @param version  the version of the Produce request */
 export async function verifyAll(
   broker: Broker,
   transactions: TransactionPartitions,
@@ -79,8 +82,8 @@ export async function verifyAll(
 ): Promise<ReadonlyMap<LocalReplica, Verified>> {
   const verified = new Map<LocalReplica, Verified>()
   const verifyOnly = version < FIRST_VERSION_THAT_ADDS
-  // From version 12 on the epoch rises with the end of each transaction, and the marker of the last one may arrive while the coordinator is
-  // asked.
+  // A marker with `markerEpoch` or higher cancels the verification. From Produce v12 on, ending a transaction bumps the epoch. For a batch
+  // with epoch 5, a marker with epoch 5 then belongs to the previous transaction, and only epoch 6 ends this one.
   const begun = batches.map(it => {
     const markerEpoch = verifyOnly ? it.producerEpoch : it.producerEpoch + 1
     return { ...it, verification: it.replica.beginVerification({ producerId: it.producerId, markerEpoch }) }
@@ -97,7 +100,7 @@ export async function verifyAll(
       )
       for (const { replica, verification } of theirs) {
         const errorCode = errorFor(version, errors.get(`${replica.topic}:${replica.partition}`) ?? NONE)
-        // A broker that is cut off reaches no coordinator either. Only NOT_LEADER_OR_FOLLOWER makes clients look for another leader.
+        // With an expired lease, this broker is probably the isolated one. NOT_LEADER_OR_FOLLOWER makes the client look for another leader.
         const isCutOff = errorCode === NOT_ENOUGH_REPLICAS && replica.isLeaseOver
         verified.set(replica, { errorCode: isCutOff ? NOT_LEADER_OR_FOLLOWER : errorCode, verification })
       }
@@ -106,7 +109,7 @@ export async function verifyAll(
   return verified
 }
 
-/** The items with the same key, in lists that are not empty. */
+/** Groups items by key. */
 function groupsOf<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
   const groups = new Map<string, T[]>()
   for (const item of items) {
@@ -137,7 +140,7 @@ async function withRetries(
   }
 }
 
-/** The error in Produce for one of the coordinator's. */
+/** Maps a coordinator error to the error for this version of Produce. */
 function errorFor(version: number, errorCode: number): number {
   if (errorCode === PRODUCER_FENCED) return INVALID_PRODUCER_EPOCH
   if (errorCode === TRANSACTION_ABORTABLE && version < FIRST_VERSION_WITH_ABORTABLE) return INVALID_TXN_STATE
