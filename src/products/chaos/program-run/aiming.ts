@@ -67,7 +67,7 @@ export function atWork(testbed: Testbed, { writes }: Profile): Pick<Aim, 'what' 
 /** True if the write that has just arrived is not the last one for the records of a fetch. */
 function hasMoreInHand(testbed: Testbed): boolean {
   const id = testbed.since(0, 'write').at(-1)?.records.at(-1)?.ids[0]
-  const input = testbed.flow.tally.inputs.findLast(each => each.id === id)
+  const input = testbed.ledger.tally.inputs.findLast(each => each.id === id)
   return input?.place === undefined || testbed.deliveriesOf(input).some(({ lastOffset }) => lastOffset > input.place!.offset)
 }
 
@@ -120,14 +120,17 @@ export function refuseWrites(
 }
 
 /** For a fault that keeps outputs back. A program that commits after a number of records must get that many, though none comes out. */
-export function beginBacklog({ flow, nowMs }: Testbed, { expectations, commitSpan }: Profile): Pick<Refused, 'waiting'> & { end(): void } {
+export function beginBacklog(
+  { flow, ledger, nowMs }: Testbed,
+  { expectations, commitSpan }: Profile,
+): Pick<Refused, 'waiting'> & { end(): void } {
   const sinceMs = nowMs()
   const { window = 0 } = flow
   flow.window = window + commitSpan
   return {
     waiting: () =>
-      flow.tally.inputs.filter(
-        input => input.sentMs >= sinceMs && (flow.isCountedByOffsets || !isHandled(input, flow.tally, expectations)),
+      ledger.tally.inputs.filter(
+        input => input.sentMs >= sinceMs && (ledger.isCountedByOffsets || !isHandled(input, ledger.tally, expectations)),
       ),
     end() {
       flow.window = window
@@ -149,7 +152,7 @@ export async function killWhileHeld(testbed: Testbed, profile: Profile, held: Re
 
 export function returnsToWork(testbed: Testbed, profile: Profile): Promise<boolean | undefined> {
   const sinceMs = testbed.nowMs()
-  return testbed.until('its return', patienceMs(profile), () => testbed.flow.hasOutputSince(sinceMs))
+  return testbed.until('its return', patienceMs(profile), () => testbed.ledger.hasOutputSince(sinceMs))
 }
 
 function lastCommitter(testbed: Testbed, partition?: string): Supervised | undefined {

@@ -19,15 +19,15 @@ const HARMS: Partial<Record<Outcome, HarmKind>> = {
   'does-not-come-back': 'gone',
 }
 
-export function storyFor({ flow, settings }: Testbed, decision: Decision, events: readonly LogEvent[]): RecordStory | undefined {
+export function storyFor({ flow, ledger, settings }: Testbed, decision: Decision, events: readonly LogEvent[]): RecordStory | undefined {
   const { outcome, findings, judged, expectations, differing } = decision
   // The story of a duplicate tells of each delivery and each write, as that of a difference must.
   const kind = outcome === 'differs' ? 'twice' : HARMS[outcome]
   if (kind === undefined) return undefined
   const byKind = { twice: findings.twice, aborted: findings.aborted, reordered: findings.outOfOrder }[kind as string] ?? findings.missing
   const ids = new Set(differing?.ids ?? byKind)
-  const overtakers = kind === 'reordered' ? overtaken(judged, flow.tally) : undefined
-  const records = [...flow.tally.inputs, ...flow.refused]
+  const overtakers = kind === 'reordered' ? overtaken(judged, ledger.tally) : undefined
+  const records = [...ledger.tally.inputs, ...flow.refused]
     .filter(({ id }) => ids.has(id))
     .map(({ id, place, sentMs, lastPlace }) => ({
       id,

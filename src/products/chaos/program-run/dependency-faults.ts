@@ -153,7 +153,7 @@ function holdOne(testbed: Testbed, profile: Profile): Aim {
   const kind = 'postgres'
   let held: { readonly sender: Supervised; readonly ids: readonly string[]; readonly sinceMs: number; release(): void }
   const hasMovedOn = () => {
-    const { inputs } = testbed.flow.tally
+    const { inputs } = testbed.ledger.tally
     const isPassed = (input: Sent) => input.place === undefined || testbed.isCommitted(input)
     if (held.ids.length > 0) return inputs.some(input => held.ids.includes(input.id) && isPassed(input))
     // A write without ids may belong to any input so far.

@@ -190,7 +190,7 @@ async function killBeforeCommit(testbed: Testbed, profile: Profile): Promise<und
     inject: killSender(testbed),
   })
   // A program that commits rarely is between write and commit nearly all the time.
-  const uncommitted = () => testbed.flow.tally.inputs.findLast(input => testbed.flow.seen.has(input.id) && !testbed.isCommitted(input))
+  const uncommitted = () => testbed.ledger.tally.inputs.findLast(input => testbed.ledger.seen.has(input.id) && !testbed.isCommitted(input))
   const isRare = !profile.commitsInTransaction && (profile.commitMs ?? 0) > 4 * MOMENT_MS
   await testbed.must('its next commit', patienceMs(profile), () => {
     const input = isRare && fired() === undefined && testbed.nowMs() - sinceMs > MOMENT_MS ? uncommitted() : undefined
@@ -236,7 +236,7 @@ function killAtCommit(testbed: Testbed, afterMs: number): Aim {
     what: 'its next commit',
     step: 'before commit',
     only: ({ api }) =>
-      api !== 'TxnOffsetCommit' && testbed.flow.tally.inputs.some(input => input.sentMs > sinceMs + afterMs && isPassed(input)),
+      api !== 'TxnOffsetCommit' && testbed.ledger.tally.inputs.some(input => input.sentMs > sinceMs + afterMs && isPassed(input)),
     inject({ sender }) {
       testbed.supervisor.kill(sender)
       return false
@@ -321,7 +321,7 @@ async function refuseForGood(testbed: Testbed, profile: Profile, topic: string):
   const hasMovedOn = () => {
     const writes = testbed.since(sinceMs, 'write').filter(write => write.topic === topic)
     const ids = new Set(writes.flatMap(({ records }) => records.flatMap(record => record.ids)))
-    return testbed.flow.tally.inputs.some(input => ids.has(input.id) && testbed.isCommitted(input))
+    return testbed.ledger.tally.inputs.some(input => ids.has(input.id) && testbed.isCommitted(input))
   }
   const limitMs = settings.in.length === 0 ? REFUSED_MS / 3 : Math.max(REFUSED_MS, commitWaitMs(profile))
   await testbed.until('its reaction to the refusal', limitMs, () => isGone(first) || (!profile.hasStages && hasMovedOn()))
@@ -333,7 +333,7 @@ async function refuseForGood(testbed: Testbed, profile: Profile, topic: string):
   await testbed.until(
     'a later input',
     2 * REFUSED_MS,
-    () => isGone(first) || testbed.flow.hasOutputSince(liftedMs) || haltedOf().length > 0,
+    () => isGone(first) || testbed.ledger.hasOutputSince(liftedMs) || haltedOf().length > 0,
   )
   const halted = haltedOf()
   for (const each of halted) supervisor.kill(each)
@@ -460,7 +460,7 @@ const TAKEOVER_MS = 20_000
 
 /** A commit within a transaction stays in the process, so that the other copies can take over, and the woken process sends it again. */
 async function pauseBeyondSession(testbed: Testbed, profile: Profile): Promise<string | undefined> {
-  const { supervisor, view, sessions, flow } = testbed
+  const { supervisor, view, sessions, flow, ledger } = testbed
   const inject: Aim['inject'] = ({ sender, step }) => {
     supervisor.signal(sender, 'pause')
     return step === 'before commit'
@@ -468,7 +468,7 @@ async function pauseBeyondSession(testbed: Testbed, profile: Profile): Promise<s
   flow.burst(BURST)
   const atCommit = { what: 'its next commit', step: 'before commit', only: ({ api }: Caught) => api === 'TxnOffsetCommit' } as const
   const { sender } = await injectAt(testbed, profile, { ...(profile.commitsInTransaction ? atCommit : atWork(testbed, profile)), inject })
-  const before = [...flow.tally.inputs]
+  const before = [...ledger.tally.inputs]
   await testbed.must('the end of its session', BROKERS_MS, () => !view.groups().some(group => sessions.isIn(group, sender)))
   testbed.log.note({ type: 'fault', kind: 'rebalance', text: sentenceOf('expel', nameOf(testbed, sender)), untilMs: testbed.nowMs() })
   const { copies, exactlyOnce } = testbed.settings

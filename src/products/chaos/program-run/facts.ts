@@ -23,10 +23,11 @@ export interface VerdictRequest {
 }
 
 export async function decide(testbed: Testbed, question: VerdictRequest): Promise<Decision> {
-  const { flow, offsets } = testbed
+  const { flow, ledger, offsets } = testbed
   const queued = new Map<string, { topic: string; lastMs: number }>()
   for (;;) {
-    for (const { topic, ids } of offsets.waitingIn(flow.queueTopics)) for (const id of ids) queued.set(id, { topic, lastMs: flow.readMs })
+    for (const { topic, ids } of offsets.waitingIn(ledger.queueTopics))
+      for (const id of ids) queued.set(id, { topic, lastMs: ledger.readMs })
     const answer = judge({ ...factsOf(testbed, question), queued }, testbed.settings)
     if (!('waitsFor' in answer)) return answer
     flow.pace = answer.isIdle && answer.waitedMs > QUIET_MS.gone ? 'trickle' : 'steady'
@@ -35,8 +36,8 @@ export async function decide(testbed: Testbed, question: VerdictRequest): Promis
 }
 
 function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: VerdictRequest): Omit<VerdictEvidence, 'queued'> {
-  const { flow, settings } = testbed
-  const { tally, partitions, seen, readMs: nowMs } = flow
+  const { flow, ledger, settings } = testbed
+  const [{ partitions }, { tally, seen, readMs: nowMs }] = [flow, ledger]
   const pace = question.pace()
   return {
     nowMs,
@@ -50,7 +51,7 @@ function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Verd
     seen,
     // An input of `--feed` has no offset, so no restart brings it back.
     isCommitted: input => testbed.isCommitted(input) || (input.place === undefined && hasDependencies(settings)),
-    isQueued: flow.isQueued,
+    isQueued: ledger.isQueued,
     isUnderWay: flow.isUnderWay,
     mayBeHeld: input => mayBeHeld(testbed, input),
     absence: absenceOf(testbed, pace, liftedMs),
@@ -60,7 +61,7 @@ function factsOf(testbed: Testbed, { liftedMs, expectations, ...question }: Verd
 }
 
 function troubleOf(testbed: Testbed): string | undefined {
-  const { flow, view, settings } = testbed
+  const { flow, ledger, view, settings } = testbed
   if (!isWhole(view)) return 'the brokers have not recovered'
   if (flow.isOverdue) return 'Ottla could not write its input'
   if (
@@ -75,7 +76,9 @@ function troubleOf(testbed: Testbed): string | undefined {
         ({ subject, sql }) =>
           /\bwhere\b/i.test(sql) && subject?.toLowerCase() === `delete from ${table.replace(/.*\.|"/g, '').toLowerCase()}`,
       )
-  const cleaned = [...flow.shrunk].find(store => !flow.leftOut.has(store) && flow.placeOf(store).showsIds && isCleaned(tableOf(store)))
+  const cleaned = [...ledger.shrunk].find(
+    store => !ledger.leftOut.has(store) && ledger.placeOf(store).showsIds && isCleaned(tableOf(store)),
+  )
   return cleaned && `it has deleted some rows of ${cleaned}, which it did not do without faults, so a missing row need not be lost`
 }
 
@@ -84,12 +87,12 @@ function troubleOf(testbed: Testbed): string | undefined {
  * Among several copies, one that runs on in silence may be standing by.
  */
 function absenceOf(testbed: Testbed, { startMs }: Pace, liftedMs: number): VerdictEvidence['absence'] {
-  const { supervisor, nowMs, flow } = testbed
+  const { supervisor, nowMs, ledger } = testbed
   const isAlone = supervisor.newest.length === 1
   for (const newest of supervisor.newest) {
     const own = supervisor.all.filter(({ copy }) => copy === newest.copy)
     const workedMs = isAlone
-      ? [...flow.seen.values()].at(-1)?.firstMs
+      ? [...ledger.seen.values()].at(-1)?.firstMs
       : testbed.since(liftedMs, 'write', 'commit').findLast(({ process, isDone }) => isDone && process === newest.name)?.atMs
     const sinceMs = Math.max(liftedMs, workedMs ?? 0)
     const ended = own.filter(({ state, startedMs }) => state === 'exited' && startedMs > sinceMs)

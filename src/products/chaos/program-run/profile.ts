@@ -27,7 +27,7 @@ export interface Profile extends Pace {
   /** Those of the first run. They choose the lines of the input, which must stay the same. */
   readonly firstExpectations: Expectations
   readonly lanes: readonly Lane[]
-  /** See `Flow.isCountedByOffsets`. */
+  /** See `Ledger.isCountedByOffsets`. */
   readonly isCountedByOffsets: boolean
   /** True if all experiments have the same ids. That needs a fresh state in each. */
   readonly sharesIds: boolean

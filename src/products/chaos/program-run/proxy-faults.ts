@@ -62,7 +62,7 @@ const killWhileRequestHangs: Run = atEachRequest('write', (testbed, { request: {
   testbed.log.note({ type: 'fault', kind: 'proxy', text: DEPENDENCIES.proxy.hanging })
   const held = {
     senders: [sender],
-    waiting: () => [...testbed.flow.tally.inputs.filter(({ id }) => ids.includes(id)), ...backlog.waiting()],
+    waiting: () => [...testbed.ledger.tally.inputs.filter(({ id }) => ids.includes(id)), ...backlog.waiting()],
     lift() {
       heal(testbed, 'proxy')
       backlog.end()
@@ -137,7 +137,7 @@ function atEachRequest(
 
 /** Without a commit between two faults, a restart at the second would make up for a loss at the first. */
 async function getsPastFault(testbed: Testbed, profile: Profile): Promise<boolean> {
-  const earlier = testbed.flow.tally.inputs.slice()
+  const earlier = testbed.ledger.tally.inputs.slice()
   if (!(await returnsToWork(testbed, profile))) return false
   if (profile.commitMs !== undefined)
     await testbed.until('its next commit', commitWaitMs(profile), () => earlier.every(testbed.isCommitted))

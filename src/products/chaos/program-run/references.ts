@@ -180,11 +180,11 @@ async function playReversed(testbed: Testbed, profile: Profile, slots: readonly 
 }
 
 async function letFinish(testbed: Testbed, profile: Profile): Promise<void> {
-  const { flow, offsets, nowMs } = testbed
+  const { flow, ledger, offsets, nowMs } = testbed
   await testbed.must('its input', BROKERS_MS, () => !flow.isWriting)
-  const lasts = [...new Map(flow.tally.inputs.map(input => [input.slot!.lane, input])).values()]
+  const lasts = [...new Map(ledger.tally.inputs.map(input => [input.slot!.lane, input])).values()]
   await testbed.until('its next fetch', patienceMs(profile), () => lasts.every(({ place }) => offsets.deliveredMs(place!) <= nowMs()))
-  await testbed.until('its work', FINISHING_MS, () => lasts.every(({ id }) => flow.seen.has(id)))
+  await testbed.until('its work', FINISHING_MS, () => lasts.every(({ id }) => ledger.seen.has(id)))
 }
 
 /** A marker takes an offset, and is no record. Stored offsets then show as noise, as they must beside aborted or bad records. */

@@ -7,7 +7,7 @@ import type { Testbed } from './testbed.ts'
 const OUTAGE_MS = 10_000
 
 export async function restartWithoutRegistry(testbed: Testbed, profile: Profile): Promise<string | undefined> {
-  const { log, supervisor, flow } = testbed
+  const { log, supervisor, ledger } = testbed
   const [gate, sinceMs] = [testbed.registry!, testbed.nowMs()]
   const { refusedCount } = gate
   const isHit = () => gate.refusedCount > refusedCount
@@ -16,7 +16,7 @@ export async function restartWithoutRegistry(testbed: Testbed, profile: Profile)
   log.note({ type: 'fault', kind: 'registry', text: 'the schema registry responds with 503' })
   gate.isClosed = true
   try {
-    await testbed.must('its request for a schema', patienceMs(profile), () => isHit() || flow.hasOutputSince(sinceMs))
+    await testbed.must('its request for a schema', patienceMs(profile), () => isHit() || ledger.hasOutputSince(sinceMs))
     if (isHit()) await testbed.wait('the end of the fault', OUTAGE_MS)
   } finally {
     // The next experiment has the same gate.

@@ -211,9 +211,9 @@ class Run {
     const { clock } = this.#common
     const beganAt = clock.now()
     const progress = { name: heading.name, title: heading.title, number: o.number, total: this.#plan.length + 1 }
-    const onWait: TestbedOptions['onWait'] = ({ flow }, what) => {
+    const onWait: TestbedOptions['onWait'] = ({ flow, ledger }, what) => {
       if (o.number === Math.min(...this.#running))
-        this.#listener.onProgress?.({ ...progress, doing: `waiting for ${what}`, inputs: flow.count, outputs: flow.tally.outputs.length })
+        this.#listener.onProgress?.({ ...progress, doing: `waiting for ${what}`, inputs: flow.count, outputs: ledger.tally.outputs.length })
     }
     const layout = heading.name === WITHOUT_FAULTS ? undefined : EXPERIMENTS[heading.name].layout
     const options = { ...this.#common, ...o, layout, onWait, experiment: heading.name }
@@ -229,7 +229,7 @@ class Run {
         } finally {
           // The end of the processes is not part of the experiment.
           events = [...testbed.log.events]
-          writes = testbed.flow.state().writes
+          writes = testbed.ledger.state().writes
         }
       })
       const decision = withIgnoredCalls(await conclude(onReference), events)

@@ -58,18 +58,18 @@ const FINAL_MS = { usual: 400, first: 2500, firstWithTables: 5500 }
 
 /** @throws Undecided if the program does not finish */
 export async function settle(testbed: Testbed, profile: Profile, o: Settling): Promise<Settled> {
-  const { flow, traffic, offsets, nowMs } = testbed
+  const { flow, ledger, traffic, offsets, nowMs } = testbed
   const beganMs = nowMs()
   let [counts, text, progressMs, changeMs, gapMs] = ['', '', beganMs, beganMs, 0]
   /** The polls until all inputs had come out. */
   let earlierPolls: ReadonlyMap<string, number> | undefined
   for (; ; await testbed.nextReading('its final state')) {
-    const [{ tally, readMs }, state] = [flow, flow.state()]
+    const [{ tally, readMs }, state] = [ledger, ledger.state()]
     const inputs = tally.inputs.filter(({ isAborted }) => !isAborted)
-    const isDone = (input: Sent) => (flow.isCountedByOffsets ? flow.seen.has(input.id) : isHandled(input, tally, profile.expectations))
+    const isDone = (input: Sent) => (ledger.isCountedByOffsets ? ledger.seen.has(input.id) : isHandled(input, tally, profile.expectations))
     const open = inputs.filter(input => flow.isUnderWay(input) || !isDone(input))
     const rows = o.habits?.steady(state.rows) ?? state.rows
-    const retries = offsets.waitingIn(flow.queueTopics.filter(topic => !profile.writes.includes(topic)))
+    const retries = offsets.waitingIn(ledger.queueTopics.filter(topic => !profile.writes.includes(topic)))
     const hasPassedAll = inputs.every(input => offsets.isPassed(input.lastPlace ?? input.place))
     const newCounts = String([inputs, open, tally.outputs, retries].map(({ length }) => length))
     if (newCounts !== counts) [counts, progressMs] = [newCounts, nowMs()]
@@ -101,7 +101,7 @@ interface Progress extends Settling, Pick<Settled, 'inputs' | 'polled' | 'hasPas
 
 /** The time without a change after which the wait ends. With `what`, it ends without a verdict. */
 function waitOf(testbed: Testbed, profile: Profile, now: Progress): { readonly ms: number; readonly what?: string } {
-  const { flow, offsets } = testbed
+  const { flow, ledger, offsets } = testbed
   const { habits, lagMs = habits?.lagMs, open, hasPassedAll, state } = now
   const [heldMs, stuckMs, queueMs] = [QUIET_MS.held + profile.latencyMs, patienceMs(profile), QUEUE_PATIENCE * profile.stuckMs]
   const finalMs = lagMs === undefined ? firstWaitMs(testbed, profile, state) : FINAL_MS.usual + 2 * lagMs
@@ -110,7 +110,7 @@ function waitOf(testbed: Testbed, profile: Profile, now: Progress): { readonly m
   if (lacksWork === false) return { ms: finalMs }
 
   // Work that Kafka would deliver again is not lost, however long the program takes.
-  const waiting = offsets.waitingIn(flow.queueTopics)
+  const waiting = offsets.waitingIn(ledger.queueTopics)
   const retry = waiting.find(({ topic }) => !profile.writes.includes(topic))
   if (retry !== undefined) return { ms: queueMs, what: `its records in ${retry.topic}` }
   const dropped = new Set(droppedWrites(state.writes).flatMap(({ ids }) => ids))
@@ -120,11 +120,11 @@ function waitOf(testbed: Testbed, profile: Profile, now: Progress): { readonly m
   // Inputs without outputs are in a batch that will never fill, or still on their way.
   if (open.length > 0 && habits?.keepsTail) return { ms: Math.max(FINAL_MS.first, profile.latencyMs) }
   if (open.length > 0)
-    return { ms: habits && (open.some(flow.isQueued) || !hasPassedAll) ? stuckMs : Math.max(heldMs, commitWaitMs(profile)) }
+    return { ms: habits && (open.some(ledger.isQueued) || !hasPassedAll) ? stuckMs : Math.max(heldMs, commitWaitMs(profile)) }
 
   // All inputs have come out, but a worker or a retry may still change their rows.
   const behind = placesBehind(testbed, profile, now)
-  const isWorkedOff = (place: string) => flow.placeOf(place).role === 'queue' || [...now.polled, ...profile.polled].includes(place)
+  const isWorkedOff = (place: string) => ledger.placeOf(place).role === 'queue' || [...now.polled, ...profile.polled].includes(place)
   if (behind.some(isWorkedOff)) return { ms: stuckMs }
   const owesCommit = habits?.passesAll && !hasPassedAll
   if (lacksWork || behind.length + failed.length > 0) return { ms: owesCommit ? stuckMs : Math.max(finalMs, heldMs) }
@@ -143,7 +143,7 @@ function firstWaitMs({ settings }: Testbed, { targets }: Profile, { writes }: Fi
       : FINAL_MS.usual
 }
 
-function isDead({ flow: { tally } }: Testbed, { expectations }: Profile, id: string): boolean {
+function isDead({ ledger: { tally } }: Testbed, { expectations }: Profile, id: string): boolean {
   const input = tally.inputs.find(each => each.id === id)
   return input === undefined || deadLetterPlaceOf(input, tally, expectations) !== undefined
 }
@@ -154,7 +154,7 @@ function placesBehind(testbed: Testbed, profile: Profile, { habits, rows, inputs
   const places = inputs.flatMap(input => {
     const own = byInput.get(input.id) ?? []
     const [facts, usual] = [new Set(factsOf(own)), habits?.shapes.get(kindOf(input)) ?? []]
-    const queued = own.map(({ place }) => place).filter(place => testbed.flow.placeOf(place).role === 'queue' && !usual.includes(place))
+    const queued = own.map(({ place }) => place).filter(place => testbed.ledger.placeOf(place).role === 'queue' && !usual.includes(place))
     const lacking = usual.filter(fact => !facts.has(fact)).map(fact => fact.split('\n')[0]!)
     return habits === undefined || queued.length + lacking.length === 0 || isDead(testbed, profile, input.id) ? [] : [...queued, ...lacking]
   })

@@ -59,7 +59,7 @@ interface Compared {
 }
 
 function endingOf(testbed: Testbed, references: References, state: FinalState, open: readonly Sent[]): Ending {
-  const { tally, refused } = testbed.flow
+  const [{ tally }, { refused }] = [testbed.ledger, testbed.flow]
   const { expectations } = references.profile
   const inputs = [...tally.inputs.filter(({ isAborted }) => !isAborted), ...refused.filter(({ id }) => tally.byId.has(id))]
   const judged = inputs.filter(input => !open.includes(input))
@@ -73,12 +73,12 @@ function endingOf(testbed: Testbed, references: References, state: FinalState, o
     unfinished: open.map(({ id }) => id),
     findings: findingsOf(judged, tally, { expectations, ordered: testbed.settings.ordered }),
     hasRedelivery: hasAborted(testbed) || deliveries.some(all => all.some((each, i) => each.firstOffset <= (all[i - 1]?.lastOffset ?? -1))),
-    mayHaveLostMemory: testbed.flow.isCountedByOffsets && testbed.since(0, 'end').length > 0,
+    mayHaveLostMemory: testbed.ledger.isCountedByOffsets && testbed.since(0, 'end').length > 0,
     failedTopics: testbed.since(0, 'write').flatMap(({ topic, answer }) => (answer === OK ? [] : topic)),
   }
 }
 
-const hasAborted = ({ flow }: Testbed): boolean => flow.tally.inputs.some(({ isAborted }) => isAborted)
+const hasAborted = ({ ledger }: Testbed): boolean => ledger.tally.inputs.some(({ isAborted }) => isAborted)
 
 const slotsOf = (inputs: readonly Sent[]): Slot[] => inputs.map(({ slot }) => slot!)
 
@@ -99,11 +99,11 @@ async function comparedWithReferences(ending: Ending, profile: Profile, onTestbe
 
 function compare(ending: Ending, reference: Settled, confirming?: ReferencePair): Compared {
   const { references, testbed, dead } = ending
-  const { flow } = testbed
+  const { flow, ledger } = testbed
   const unfinished = new Set([...ending.unfinished, ...reference.unfinished])
   const kept = new Set(reference.inputs.flatMap(({ id }) => (unfinished.has(id) ? [] : id)))
   const pairs = [references.pair, ...(confirming ? [confirming] : [])]
-  const mayHoldRefused = flow.isCountedByOffsets && flow.refused.some(({ sentMs }) => sentMs > flow.begun[0]!)
+  const mayHoldRefused = ledger.isCountedByOffsets && flow.refused.some(({ sentMs }) => sentMs > flow.begun[0]!)
   const comparison: Comparison = {
     ...ending,
     actual: restrictedTo(ending.state, id => kept.has(id)),
@@ -127,7 +127,7 @@ function unaccountedOf({ dead }: Ending, { comparison }: Compared): ReturnType<t
 
 function decisionOf(ending: Ending, compared: Compared, before: Decision): Decision {
   const { testbed, findings, state } = ending
-  const { settings, flow } = testbed
+  const { settings, ledger } = testbed
   const byIds: Decision = {
     ...before,
     detail: [before.detail, ...blindSpotsOf(ending, compared)].filter(Boolean).join('; '),
@@ -144,7 +144,7 @@ function decisionOf(ending: Ending, compared: Compared, before: Decision): Decis
     return [{ ...byIds, outcome, findings: { ...byIds.findings, ...harmed }, differing }]
   }
   const candidates = [
-    ...explained('missing', hasDependencies(settings) && !flow.isCountedByOffsets ? 'half' : 'lost'),
+    ...explained('missing', hasDependencies(settings) && !ledger.isCountedByOffsets ? 'half' : 'lost'),
     ...explained('repeated', hasAborted(testbed) ? 'aborted' : 'twice'),
     ...explained('none', 'differs'),
     byIds,
@@ -166,13 +166,13 @@ function blindSpotsOf({ references }: Ending, { comparison }: Compared): string[
 }
 
 /** For a run without references. @throws Undecided if a write has failed, and only the state could show that it does not matter */
-export function checkWritesCameAgain({ flow, settings }: Testbed, { expectations }: Profile, { judged }: Decision): void {
-  const alive = new Set(judged.flatMap(input => (deadLetterPlaceOf(input, flow.tally, expectations) === undefined ? input.id : [])))
-  const { writes } = restrictedTo(flow.state(), id => alive.has(id))
-  const placesOf = ({ subject }: StateWrite) => placesChangedBy([subject], writes).filter(place => flow.placeOf(place).role === 'result')
+export function checkWritesCameAgain({ ledger, settings }: Testbed, { expectations }: Profile, { judged }: Decision): void {
+  const alive = new Set(judged.flatMap(input => (deadLetterPlaceOf(input, ledger.tally, expectations) === undefined ? input.id : [])))
+  const { writes } = restrictedTo(ledger.state(), id => alive.has(id))
+  const placesOf = ({ subject }: StateWrite) => placesChangedBy([subject], writes).filter(place => ledger.placeOf(place).role === 'result')
   // Equal writes without ids look like a second attempt.
   const isUnseen = (write: StateWrite) =>
-    !settings.hasCheck && write.ids.length === 0 && placesOf(write).some(place => !flow.placeOf(place).showsIds)
+    !settings.hasCheck && write.ids.length === 0 && placesOf(write).some(place => !ledger.placeOf(place).showsIds)
   const failed = writes.filter(({ isHit, isCommitted }) => isHit && !isCommitted)
   const open = [...droppedWrites(writes).filter(({ ids }) => ids.length > 0), ...failed.filter(isUnseen)].find(each => placesOf(each)[0])
   if (open !== undefined) throw notRepeated(open, placesOf(open)[0]!, 'the final state is not compared')

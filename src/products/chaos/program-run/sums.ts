@@ -18,9 +18,9 @@ const POLL_MS = 500
  * For the run without faults. A place holds sums if it changes, and still shows no id long after the program has passed its first input.
  * @returns a function that is given the places without a result, and returns their sums if all have some
  */
-export function watchForSums({ flow, offsets, settings, nowMs }: Testbed): (empty: readonly string[]) => string[] | undefined {
+export function watchForSums({ ledger, offsets, settings, nowMs }: Testbed): (empty: readonly string[]) => string[] | undefined {
   const textsOf = () => {
-    const shared = flow.state().rows.filter(({ ids, place }) => ids.length === 0 || flow.shrunk.has(place))
+    const shared = ledger.state().rows.filter(({ ids, place }) => ids.length === 0 || ledger.shrunk.has(place))
     return new Map([...grouped(shared, ({ place }) => place)].map(([place, rows]) => [place, rows.map(rowText).sort().join()]))
   }
   const [earlier, changing] = [textsOf(), new Set<string>()]
@@ -29,7 +29,7 @@ export function watchForSums({ flow, offsets, settings, nowMs }: Testbed): (empt
     if (nowMs() - polledMs < POLL_MS) return undefined
     polledMs = nowMs()
     for (const [place, text] of textsOf()) if (text !== earlier.get(place)) changing.add(place)
-    if (flow.tally.inputs.slice(0, 1).some(({ place }) => offsets.isPassed(place))) passedMs ??= nowMs()
+    if (ledger.tally.inputs.slice(0, 1).some(({ place }) => offsets.isPassed(place))) passedMs ??= nowMs()
     const sums = empty.map(goal =>
       [...changing].filter(place => (goal === ANY_STORE ? isStore(place) && suggestionOf(place, settings) === 'result' : place === goal)),
     )

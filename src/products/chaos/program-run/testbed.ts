@@ -11,6 +11,7 @@ import { copyOf, type Layout, openCluster } from './cluster.ts'
 import { Connections } from './connections.ts'
 import { DeadSessions } from './dead-sessions.ts'
 import { Flow } from './flow.ts'
+import { Ledger } from './ledger.ts'
 import { Offsets } from './offsets.ts'
 import type { Profile } from './profile.ts'
 import type { OpenSubject, RunSettings, Subject } from './subject.ts'
@@ -54,7 +55,7 @@ export interface TestbedOptions {
 
 type Parts = Pick<
   Testbed,
-  'cluster' | 'view' | 'log' | 'triggers' | 'connections' | 'sessions' | 'supervisor' | 'offsets' | 'flow' | 'nowMs'
+  'cluster' | 'view' | 'log' | 'triggers' | 'connections' | 'sessions' | 'supervisor' | 'offsets' | 'flow' | 'ledger' | 'nowMs'
 > & {
   readonly subject: Subject
 }
@@ -71,6 +72,7 @@ export class Testbed {
   readonly supervisor: Supervisor
   readonly offsets: Offsets
   readonly flow: Flow
+  readonly ledger: Ledger
   /** Milliseconds since the experiment began. */
   readonly nowMs: () => number
   readonly #o: TestbedOptions
@@ -101,8 +103,10 @@ export class Testbed {
     }
     supervisor = new Supervisor({ clock, subject, log, nowMs })
     const offsets = new Offsets({ view, log, nowMs, topics: settings.in, commits: profile && profile.commitMs !== undefined })
-    const flow = new Flow({ clock, nowMs, log, settings, offsets, traffic: subject.traffic, course: profile })
-    return new Testbed(o, { cluster, view, log, triggers, connections, sessions, supervisor, offsets, flow, nowMs, subject })
+    const shared = { nowMs, settings, offsets, traffic: subject.traffic, course: profile }
+    const ledger = new Ledger(shared)
+    const flow = new Flow({ ...shared, clock, log, ledger })
+    return new Testbed(o, { cluster, view, log, triggers, connections, sessions, supervisor, offsets, flow, ledger, nowMs, subject })
   }
 
   private constructor(o: TestbedOptions, parts: Parts) {
@@ -118,6 +122,7 @@ export class Testbed {
     this.supervisor = parts.supervisor
     this.offsets = parts.offsets
     this.flow = parts.flow
+    this.ledger = parts.ledger
     this.nowMs = parts.nowMs
     this.#subject = parts.subject
   }
@@ -159,8 +164,8 @@ export class Testbed {
 
   /** Waits until the outputs have been read anew, and for a moment at least. */
   async nextReading(what: string): Promise<void> {
-    const [{ readMs }, sinceMs] = [this.flow, this.nowMs()]
-    await this.until(what, READING_MS.most, () => this.flow.readMs > readMs && this.nowMs() - sinceMs >= READING_MS.least)
+    const [{ readMs }, sinceMs] = [this.ledger, this.nowMs()]
+    await this.until(what, READING_MS.most, () => this.ledger.readMs > readMs && this.nowMs() - sinceMs >= READING_MS.least)
   }
 
   /** Waits for work of Ottla's own, such as the start of a broker. @throws Mishap if it fails */

@@ -19,7 +19,7 @@ export async function tryExperiment(
   profile: Profile,
   references: References | undefined,
 ): Promise<Conclusion> {
-  const { flow, offsets, settings } = testbed
+  const { flow, ledger, offsets, settings } = testbed
   const copies = begins === 'one copy short' ? Math.max(1, settings.copies - 1) : settings.copies
   const failure = await begin(testbed, { copies, limitMs: patienceMs(profile) })
 
@@ -28,7 +28,7 @@ export async function tryExperiment(
     await testbed.must('its first outputs, before the fault', patienceMs(profile), () => flow.isThrough)
     // Without a commit in each partition, each restart, and each new leader of a share group, would be 'kill-before-first-commit'.
     const stored = () => testbed.since(0, 'commit').flatMap(place => (place.isDone ? partitionOf({ place }) : []))
-    const committed = () => flow.tally.inputs.filter(testbed.isCommitted).map(partitionOf)
+    const committed = () => ledger.tally.inputs.filter(testbed.isCommitted).map(partitionOf)
     const isCommitted = () => [stored(), committed()].every(partitions => flow.partitions.every(each => partitions.includes(each)))
     if (profile.mayStartAtEnd && profile.commitMs !== undefined) await testbed.until('its first commit', commitWaitMs(profile), isCommitted)
   }
@@ -41,9 +41,11 @@ export async function tryExperiment(
   if (isWhole && references !== undefined) return endExperiment(testbed, profile, references, decision)
   if (isWhole && !breaksPromise(decision.outcome, settings)) checkWritesCameAgain(testbed, profile, decision)
   // Harm that goes on after the fault may be a limit that any run would reach.
-  const inputs = flow.tally.inputs.filter(({ isAborted }) => !isAborted)
-  const later = inputs.filter(({ sentMs, place }) => sentMs > liftedMs && sentMs < flow.readMs - QUIET_MS.whole && offsets.isPassed(place))
-  const goesOn = later.some(input => !hasUsualOutputs(input, flow.tally, expectations))
+  const inputs = ledger.tally.inputs.filter(({ isAborted }) => !isAborted)
+  const later = inputs.filter(
+    ({ sentMs, place }) => sentMs > liftedMs && sentMs < ledger.readMs - QUIET_MS.whole && offsets.isPassed(place),
+  )
+  const goesOn = later.some(input => !hasUsualOutputs(input, ledger.tally, expectations))
   return async onTestbed => {
     if (goesOn)
       await references?.fitting(
@@ -56,12 +58,12 @@ export async function tryExperiment(
 }
 
 /** For a lost input that a call or a queue has named. The user may count that as handling it. */
-function roleAdvice({ flow, settings }: Testbed, profile: Profile, { outcome, findings, judged }: Decision): string | undefined {
+function roleAdvice({ ledger, settings }: Testbed, profile: Profile, { outcome, findings, judged }: Decision): string | undefined {
   const lost = outcome === 'lost' || outcome === 'half' ? judged.find(({ id }) => id === findings.missing[0]) : undefined
   const places =
     lost === undefined
       ? []
-      : flow.placesOf(lost).filter(({ name }) => statedRoleOf(name, settings) === undefined && !profile.writes.includes(name))
+      : ledger.placesOf(lost).filter(({ name }) => statedRoleOf(name, settings) === undefined && !profile.writes.includes(name))
   const { name } =
     places.find(({ name, kind, role }) =>
       kind === 'call' ? role === 'ignored' && !isLookup(name) : kind === 'topic' && role === 'queue',

@@ -41,7 +41,7 @@ export interface FirstRun {
 
 /** @throws DoesNotWork, Undecided */
 export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
-  const { flow, settings, nowMs, log } = testbed
+  const { flow, ledger, settings, nowMs, log } = testbed
   const { stuckMs = STUCK_MS, dependencies = [] } = settings
   const startedMs = nowMs()
   const failure = await begin(testbed, { copies: settings.copies, limitMs: stuckMs })
@@ -52,20 +52,21 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
   const sampledMs = (await testbed.until('its input', SAMPLE_MS, () => flow.begun[count - 1])) ?? nowMs()
   const { sentMs, sums } = await firstResults(testbed, { startMs, beganMs })
   const liftedMs = Math.max(sampledMs, sentMs)
-  flow.isCountedByOffsets = sums.length > 0 && flow.tally.outputs.every(output => suggestionOf(placeNameOf(output), settings) !== 'result')
+  ledger.isCountedByOffsets =
+    sums.length > 0 && ledger.tally.outputs.every(output => suggestionOf(placeNameOf(output), settings) !== 'result')
   flow.isProbing = true
 
   const latencyMs = () =>
-    flow.isCountedByOffsets
+    ledger.isCountedByOffsets
       ? (commitMsOf(log.events) ?? QUIET_MS.whole)
-      : flow.tally.inputs.reduce((most, { id, sentMs }) => Math.max(most, (flow.seen.get(id)?.firstMs ?? 0) - sentMs), 0)
+      : ledger.tally.inputs.reduce((most, { id, sentMs }) => Math.max(most, (ledger.seen.get(id)?.firstMs ?? 0) - sentMs), 0)
   const question = { liftedMs, expectations: undefined, pace: () => ({ startMs, latencyMs: latencyMs(), commitMs: undefined }) }
   const works = async () => checkWorks(testbed, await decide(testbed, question))
   await works()
   const hasOffsets = habitsOf(log.events).hasGroup || testbed.since(0, 'position').some(({ source }) => source === 'committed')
   if (hasOffsets) await testbed.until('its first commit', FIRST_COMMIT_MS - (nowMs() - beganMs), () => commitMsOf(log.events) !== undefined)
   // A topic that stays empty counts as one for dead letters, so a slow second output needs its time.
-  const hasAll = () => settings.out.every(topic => sums.includes(topic) || flow.tally.outputs.some(({ place }) => place?.topic === topic))
+  const hasAll = () => settings.out.every(topic => sums.includes(topic) || ledger.tally.outputs.some(({ place }) => place?.topic === topic))
   await testbed.until('outputs in the other topics', QUIET_MS.filtered, hasAll)
   await testbed.must('its connection to its database', STUCK_MS, () => !testbed.mayBypass)
   await testbed.until('its rows and calls', QUIET_MS.held, () =>
@@ -73,14 +74,14 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
   )
   if (hasDependencies(settings)) {
     const { judged } = await works()
-    flow.leaveOut(unsteadyStores(judged, flow.tally, testbed.traffic.usedStores(), settings))
+    ledger.leaveOut(unsteadyStores(judged, ledger.tally, testbed.traffic.usedStores(), settings))
   }
   const decision = await works()
   const { judged } = decision
-  if (settings.ordered && !hasOrder(judged, flow.tally))
+  if (settings.ordered && !hasOrder(judged, ledger.tally))
     throw new Undecided('--ordered has nothing to compare: the outputs of each input lie in several partitions. Give them one key')
-  const [habits, { rows }] = [habitsOf(log.events), flow.state()]
-  if (flow.isCountedByOffsets) flow.window = Math.max(LEAST_WINDOW, 2 * habits.commitSpan)
+  const [habits, { rows }] = [habitsOf(log.events), ledger.state()]
+  if (ledger.isCountedByOffsets) flow.window = Math.max(LEAST_WINDOW, 2 * habits.commitSpan)
   const course = courseOf(testbed, decision)
   const untested = untestedText(settings, topic => course.places.some(({ name, role }) => name === topic && role === 'dead-letters'))
   return {
@@ -98,16 +99,16 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
   }
 }
 
-function courseOf({ flow, traffic, offsets, settings }: Testbed, { judged, expectations }: Decision): Course {
-  const [state, counted] = [flow.state(), [...countsByTopic(flow.tally.outputs).keys()]]
+function courseOf({ flow, ledger, traffic, offsets, settings }: Testbed, { judged, expectations }: Decision): Course {
+  const [state, counted] = [ledger.state(), [...countsByTopic(ledger.tally.outputs).keys()]]
   const places = placesOf({ ...state, judged, counted, used: traffic.usedStores(), consumed: offsets.consumedTopics() }, settings)
-  const overwritten = places.flatMap(({ name, role }) => (role === 'result' && flow.shrunk.has(name) ? name : []))
+  const overwritten = places.flatMap(({ name, role }) => (role === 'result' && ledger.shrunk.has(name) ? name : []))
   const sums = [...overwritten, ...state.rows.flatMap(({ place, ids }) => (ids.length === 0 ? place : []))]
   const spread = lanesOf(settings, traffic.lines)
   const keyed = keyedLanes(spread, traffic.lines, expectations)
   // A table adds up over all partitions, so it is not worth leaving one without input.
   const isKeyed = sums.some(place => keyed.length === spread.length || kindOfPlace(place) === 'topic')
-  const { window, isCountedByOffsets } = flow
+  const [{ window }, { isCountedByOffsets }] = [flow, ledger]
   return {
     expectations,
     places,
@@ -124,14 +125,14 @@ function courseOf({ flow, traffic, offsets, settings }: Testbed, { judged, expec
 }
 
 /** The stores that the program has written to. */
-function storesOf({ flow, traffic }: Testbed): string[] {
-  return [...new Set([...countsByTopic(flow.tally.outputs).keys(), ...flow.leftOut, ...traffic.usedStores()])].filter(isStore)
+function storesOf({ ledger, traffic }: Testbed): string[] {
+  return [...new Set([...countsByTopic(ledger.tally.outputs).keys(), ...ledger.leftOut, ...traffic.usedStores()])].filter(isStore)
 }
 
 /** @throws Undecided if the program writes rows or calls, and no place shows its inputs */
 function checkIsSeen(testbed: Testbed): void {
   const stores = storesOf(testbed).filter(store => isUsualStore(store, testbed.settings))
-  if (stores.length > 0 && !testbed.flow.isCountedByOffsets && testbed.flow.tally.outputs.length === 0 && !testbed.settings.hasCheck)
+  if (stores.length > 0 && !testbed.ledger.isCountedByOffsets && testbed.ledger.tally.outputs.length === 0 && !testbed.settings.hasCheck)
     throw new Undecided(`it writes to ${some(stores)}, but the ids of the inputs do not stay there. ${SHOW_RESULTS}`)
 }
 
@@ -144,8 +145,8 @@ async function firstResults(
   testbed: Testbed,
   { startMs, beganMs }: { readonly startMs: number; readonly beganMs: number },
 ): Promise<{ readonly sentMs: number; readonly sums: readonly string[] }> {
-  const { flow, settings, nowMs } = testbed
-  const counts = () => countsByTopic(flow.tally.outputs)
+  const { ledger, settings, nowMs } = testbed
+  const counts = () => countsByTopic(ledger.tally.outputs)
   const empty = () => emptyPlacesOf(settings, counts())
   const sumsAmong = watchForSums(testbed)
   const found = await testbed.until(
@@ -153,7 +154,7 @@ async function firstResults(
     (settings.stuckMs ?? FIRST_COMMIT_MS) + startMs,
     () => empty().length === 0 || crashLoopOf(testbed) || sumsAmong(empty()),
   )
-  const firstMs = (place: string) => flow.tally.inputs.find(input => hasOutputIn(place, input, flow.tally))?.sentMs ?? 0
+  const firstMs = (place: string) => ledger.tally.inputs.find(input => hasOutputIn(place, input, ledger.tally))?.sentMs ?? 0
   // Beside tables and calls, an empty topic may be one for dead letters.
   const isStored =
     !settings.hasCheck &&
@@ -163,11 +164,11 @@ async function firstResults(
     return { sums, sentMs: Math.max(0, ...resultPlacesOf(settings, [...counts().keys()]).map(firstMs)) }
   if (crashLoopOf(testbed) === undefined) checkIsSeen(testbed)
   const places =
-    flow.seen.size === 0
+    ledger.seen.size === 0
       ? [...settings.out, ...(settings.hasCheck ? [CHECKED] : []), ...(hasDependencies(settings) ? [ANY_STORE] : [])]
       : empty()
   const none = `no id of an input has appeared in ${places.map(placeName).join(' or ')} within ${duration(nowMs() - beganMs)}`
-  if (flow.seen.size === 0) throw new DoesNotWork(crashLoopOf(testbed) ?? none)
+  if (ledger.seen.size === 0) throw new DoesNotWork(crashLoopOf(testbed) ?? none)
   const candidates = mainCandidatesOf(settings)
   if (!settings.hasCheck && candidates.some(place => counts().has(place))) {
     const doubt = `the usual results may belong in ${candidates.join(' or in ')}, and there are ${countsText(settings, counts())}`
