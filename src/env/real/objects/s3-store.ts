@@ -55,6 +55,9 @@ function parseAddress(address: string): { readonly bucket: string; readonly pref
   if (scheme?.toLowerCase() !== 's3:' || empty !== '') throw invalid('it must begin with s3://')
   if (bucket.includes(':')) throw invalid('the server belongs in AWS_ENDPOINT_URL')
   if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket)) throw invalid('the name of a bucket has letters, digits, dots and hyphens')
+  // AWS reserves this suffix. Such buckets have other hosts, and do not list their objects in order.
+  if (bucket.endsWith('--x-s3'))
+    throw new EnvError('EINVAL', `${bucket} is a directory bucket, which Ottla does not support. Use a general purpose bucket`)
   if (parts.some(part => /^\.\.?$|[\p{Cc}\p{Cs}]/u.test(part))) throw invalid('the prefix has ".", ".." or a control character')
   if (Buffer.byteLength(prefix) > MAX_PREFIX_BYTES) throw invalid(`the prefix has more than ${MAX_PREFIX_BYTES} bytes`)
   return { bucket, prefix }

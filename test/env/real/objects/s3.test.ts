@@ -205,6 +205,7 @@ test('a page with only the files of others does not end a listing', async () => 
 test.each([
   ['s3://', 'the name of a bucket'],
   ['s3://localhost:9000/bucket', 'AWS_ENDPOINT_URL'],
+  ['s3://shop--usw2-az1--x-s3/backup', 'Use a general purpose bucket'],
   ['s3://bucket/a/../b', '".."'],
   ['s3://id:hid/den@bucket', /^(?!.*hid).*takes no credentials/],
 ])('the address %s is refused', async (address, cause) => {
