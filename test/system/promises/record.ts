@@ -1,6 +1,6 @@
 // Records the API and the data format of a release, so that tests can hold every later release to them:
-//   npm run build && node dist/test/system/promises/record.js 0.6.0
-// writes test/golden/releases/0.6.0 with the public types, the command line, the routes, and data directories and archives with their
+//   npm run build && node dist/test/system/promises/record.js VERSION
+// writes test/golden/releases/VERSION with the public types, the command line, the routes, and data directories and archives with their
 // contents, using the build in dist/. After that, copy program.ts from the previous release, and add the new features to it.
 // Never change the folders of earlier releases.
 // `--data DIR` records only data directories and archives, written by the build in another directory.
@@ -20,7 +20,7 @@ import { readInterfaces, routeFacts } from './routes.ts'
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { data: { type: 'string' } } })
 const [release] = positionals
-if (release === undefined) throw new Error('name the release: node dist/test/system/promises/record.js 0.6.0')
+if (release === undefined) throw new Error('name the release: node dist/test/system/promises/record.js VERSION')
 const folder = join(RELEASES_FOLDER, release)
 mkdirSync(folder, { recursive: true })
 if (values.data === undefined) {
