@@ -116,6 +116,8 @@ const ROOMS_OF_LOG: readonly string[] = [
   'batches/',
   'config.ts',
 ]
+/** The command line imports no inner part of a node or of the client. */
+const USED_BY_COMMANDS = /^src\/(index|products|config|security|limits|metrics|env|util)\b/
 /** The client library serves programs, never a broker. A restore is a program: it writes to a running cluster. */
 const USERS_OF_CLIENT = /^(fuzz|src\/(index|products|archive\/restore))\b/
 
@@ -142,7 +144,7 @@ describe('imports', () => {
         const to = partOf(target)
         if (from === undefined || to === undefined || to === from) continue
         if (PARTS.indexOf(to) < PARTS.indexOf(from)) wrong.push(`${path} imports ${target}: ${to} stands above ${from}`)
-        if (from === 'bin' && to !== 'src/index') wrong.push(`${path} imports ${target}: the command line uses the public library alone`)
+        if (from === 'bin' && !USED_BY_COMMANDS.test(to)) wrong.push(`${path} imports ${target}: commands reach ${to} through src/index`)
         if (to === 'src/client' && !USERS_OF_CLIENT.test(path))
           wrong.push(`${path} imports ${target}: ${from} may not use the client library`)
         if (

@@ -1,8 +1,9 @@
 // `ottla config …`
 
-import { shownValue } from '../../src/index/command-line/printing.ts'
-import { retentionWarning, withWords } from '../../src/index/command-line/written-time.ts'
 import type { Admin } from '../../src/index.ts'
+import { retentionWarning } from '../../src/products/operations/settings/retention.ts'
+import { withWords } from '../../src/products/operations/settings/words.ts'
+import { shownValue } from '../../src/util/input/secrets.ts'
 import { type ClientOptions, withAdmin } from './connection.ts'
 import { settings, UsageError, whole } from './failure.ts'
 import { print, printJson, warn } from './output.ts'

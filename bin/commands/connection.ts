@@ -109,7 +109,7 @@ async function securityOf({ tlsCa, commandConfig }: ClientOptions): Promise<Clie
 
 /** The certificates are ASCII; between them may be text in any encoding. */
 export async function readPem(option: string, path: string): Promise<string> {
-  const { toUtf8 } = await import('../../src/index/command-line/saved-text.ts')
+  const { toUtf8 } = await import('../../src/util/saved-text.ts')
   try {
     return toUtf8(readFileSync(path)).toString('latin1')
   } catch (error) {

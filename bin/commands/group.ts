@@ -1,11 +1,12 @@
 // `ottla group …`
 
-import { counted } from '../../src/index/command-line/printing.ts'
 import type { Admin, GroupDescription, GroupState } from '../../src/index.ts'
+import { visible } from '../../src/util/quote.ts'
+import { counted } from '../../src/util/words.ts'
 import { type ClientOptions, withAdmin, withKafka } from './connection.ts'
 import { UsageError } from './failure.ts'
 import { warnOfCommitter } from './group/committer.ts'
-import { print, printJson, visible } from './output.ts'
+import { print, printJson } from './output.ts'
 import { table } from './table.ts'
 import { parseTopicPartitions, type TopicPartition } from './topic-partitions.ts'
 

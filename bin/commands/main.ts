@@ -1,7 +1,7 @@
 // Defines all commands and options. The code of a command is loaded when it runs, so `--help` and usage errors answer at once.
 import type { ChildProcess } from 'node:child_process'
 import { Command, CommanderError, Option } from 'commander'
-import { VERSION } from '../../src/index/command-line/printing.ts'
+import { VERSION } from '../../src/env/version.ts'
 import { addArchive } from './archive/definitions.ts'
 import { addRestore } from './archive/restore-definition.ts'
 import { addChaos } from './chaos/definition.ts'

@@ -1,8 +1,9 @@
 // `ottla schema-registry`: serves clients of Confluent's Schema Registry, for any Kafka cluster. `ottla start --schema-registry` does the
 // same beside its brokers.
-import { parseServiceAddress, type ServiceAddress } from '../../src/index/address.ts'
-import { writeToStderr } from '../../src/index/own-output.ts'
+
+import { writeToStderr } from '../../src/env/real/own-output.ts'
 import type { KafkaOptions, LogLevel, RunningSchemaRegistry } from '../../src/index.ts'
+import { parseServiceAddress, type ServiceAddress } from '../../src/util/address.ts'
 import { type ClientOptions, withKafka } from './connection.ts'
 import { UsageError, whole } from './failure.ts'
 import { type AllowHostOption, allowedHosts } from './http/allowed-hosts.ts'

@@ -1,12 +1,13 @@
 // `ottla topic …`
 
-import { counted } from '../../src/index/command-line/printing.ts'
-import { withWords } from '../../src/index/command-line/written-time.ts'
 import type { Admin } from '../../src/index.ts'
+import { withWords } from '../../src/products/operations/settings/words.ts'
+import { visible } from '../../src/util/quote.ts'
+import { counted } from '../../src/util/words.ts'
 import { type ClientOptions, withAdmin, withKafka } from './connection.ts'
 import { whole } from './failure.ts'
 import { aboutLeaderless, logEndsOf } from './log-ends.ts'
-import { print, printJson, visible } from './output.ts'
+import { print, printJson } from './output.ts'
 import { table } from './table.ts'
 import { settingsWithUnits } from './typed/quantity.ts'
 

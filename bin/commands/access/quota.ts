@@ -1,9 +1,10 @@
 // `ottla quota …`
 
 import type { Admin } from '../../../src/index.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError } from '../failure.ts'
-import { print, printJson, visible } from '../output.ts'
+import { print, printJson } from '../output.ts'
 import { table } from '../table.ts'
 import { sizeOption } from '../typed/quantity.ts'
 

@@ -1,7 +1,8 @@
 // `ottla user …`: users that are stored in the cluster. Those in the settings of brokers are not among them.
 
+import { visible } from '../../../src/util/quote.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson, visible } from '../output.ts'
+import { print, printJson } from '../output.ts'
 import { table } from '../table.ts'
 import { credentials } from '../typed/credentials.ts'
 

@@ -1,8 +1,8 @@
 // Formats the results of `ottla archive`. Does no I/O.
 import type { ArchivedTopic, ArchiveSummary, RepairResult, VerifyResult } from '../../../src/index/archive/keeping.ts'
-import { counted, duration, some } from '../../../src/index/command-line/printing.ts'
-import { sizeText } from '../../../src/index/command-line/sizes.ts'
-import { visible } from '../output.ts'
+import { sizeText } from '../../../src/limits/sizes.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { counted, duration, some } from '../../../src/util/words.ts'
 import { table } from '../table.ts'
 
 const FAULTS_SHOWN = 20

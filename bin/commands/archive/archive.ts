@@ -1,9 +1,10 @@
 // `ottla archive …`: works on the store alone, without a cluster.
 import * as archives from '../../../src/index/archive/keeping.ts'
-import { counted } from '../../../src/index/command-line/printing.ts'
-import { sizeText } from '../../../src/index/command-line/sizes.ts'
+import { sizeText } from '../../../src/limits/sizes.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { counted } from '../../../src/util/words.ts'
 import { FAILED, UsageError } from '../failure.ts'
-import { pasted, print, printJson, remark, remarkInPlace, visible } from '../output.ts'
+import { pasted, print, printJson, remark, remarkInPlace } from '../output.ts'
 import { resultText, summaryText } from './archive-text.ts'
 
 export interface ArchiveFlags {

@@ -1,8 +1,9 @@
 // The text that `ottla restore` prints: the restore point, its topics and groups, what is missing, and the next step.
 import type { MissingOffsets, RestoredTopic, RestoreOptions, RestoreReport } from '../../../src/index/archive/restore.ts'
-import { counted, duration, some } from '../../../src/index/command-line/printing.ts'
-import { sizeText } from '../../../src/index/command-line/sizes.ts'
-import { pasted, visible } from '../output.ts'
+import { sizeText } from '../../../src/limits/sizes.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { counted, duration, some } from '../../../src/util/words.ts'
+import { pasted } from '../output.ts'
 import { table } from '../table.ts'
 
 const DAY_MS = 86_400_000

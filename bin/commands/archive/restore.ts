@@ -1,7 +1,7 @@
 // `ottla restore`: restores from an archive, into a new directory or into a running cluster.
 import { type RestoreOptions, type RestoreProgress, type RestoreReport, restore as run } from '../../../src/index/archive/restore.ts'
-import { sizeText } from '../../../src/index/command-line/sizes.ts'
-import { parseTime } from '../../../src/index/command-line/written-time.ts'
+import { sizeText } from '../../../src/limits/sizes.ts'
+import { parseTime } from '../../../src/products/operations/written-time.ts'
 import { type ClientOptions, withKafka } from '../connection.ts'
 import { NO_BACKUP, UsageError, whole } from '../failure.ts'
 import { print, printJson, remark, remarkInPlace } from '../output.ts'

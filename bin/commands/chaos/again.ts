@@ -1,5 +1,5 @@
 // The command that repeats one experiment of a run, as a user can paste it.
-import { shellWord, visible } from '../../../src/index/command-line/printing.ts'
+import { shellWord, visible } from '../../../src/util/quote.ts'
 import { passwordHider } from './dependency-plan.ts'
 import type { ProgramOptions } from './program-plan.ts'
 

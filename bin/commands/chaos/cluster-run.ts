@@ -1,21 +1,15 @@
 // `ottla chaos run` without a command: reads its options, starts a cluster of real processes for the run, and prints the result.
 import { writeFileSync } from 'node:fs'
-import {
-  ClusterRun,
-  chaosSchedule,
-  FAULTS,
-  type Fault,
-  holdProcess,
-  layoutFor,
-  picture,
-  realNetworkEnv,
-  recordingOf,
-  recordingPage,
-  removeTraces,
-  reportLines,
-  type Traces,
-  wordIn,
-} from '../../../src/index/chaos.ts'
+import { holdProcess } from '../../../src/env/real/hold.ts'
+import { realNetworkEnv } from '../../../src/env/real/network-env.ts'
+import { picture } from '../../../src/products/chaos/cluster-run/picture.ts'
+import { reportLines } from '../../../src/products/chaos/cluster-run/record.ts'
+import { recordingOf } from '../../../src/products/chaos/cluster-run/recording.ts'
+import { ClusterRun } from '../../../src/products/chaos/cluster-run/run.ts'
+import { chaosSchedule, layoutFor } from '../../../src/products/chaos/cluster-run/schedule.ts'
+import { removeTraces, type Traces } from '../../../src/products/chaos/cluster-run/traces.ts'
+import { recordingPage } from '../../../src/products/chaos/report/recording-page.ts'
+import { FAULTS, type Fault, wordIn } from '../../../src/products/testing/faults/table.ts'
 import { withKafka } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { ChildCluster } from '../local/child-cluster.ts'

@@ -1,20 +1,15 @@
 // Turns the options for the dependencies into plans, and refuses before anything runs what cannot work.
 import { createHmac, randomBytes } from 'node:crypto'
-import {
-  ADDRESS_PARTS,
-  findPostgres,
-  type HttpPlan,
-  hiding,
-  hidingInData,
-  isLoopback,
-  linesOf,
-  type PostgresPlan,
-  type ProxyPlan,
-  parseServerAddress,
-  percentDecoded,
-  refuseServed,
-  type SampleLine,
-} from '../../../src/index/command-line/program-run.ts'
+import { percentDecoded } from '../../../src/env/real/http/client.ts'
+import { refuseServed } from '../../../src/env/real/loopback.ts'
+import { findPostgres } from '../../../src/env/real/processes/postgres-server.ts'
+import type { HttpPlan } from '../../../src/products/chaos/dependencies/http-service.ts'
+import type { PostgresPlan } from '../../../src/products/chaos/dependencies/postgres/databases.ts'
+import { ADDRESS_PARTS } from '../../../src/products/chaos/dependencies/postgres/variables.ts'
+import { hiding, hidingInData, parseServerAddress } from '../../../src/products/chaos/dependencies/tcp/address.ts'
+import type { ProxyPlan } from '../../../src/products/chaos/dependencies/tcp/proxied-server.ts'
+import { linesOf, type SampleLine } from '../../../src/products/chaos/program-run/traffic/sample.ts'
+import { isLoopback } from '../../../src/util/address.ts'
 
 import { UsageError, whole } from '../failure.ts'
 import { warn } from '../output.ts'

@@ -1,7 +1,7 @@
 // The command of --encode. One process serves all experiments of a run, so its start costs no time in any of them.
 import { PassThrough } from 'node:stream'
 import type { Launcher } from '../../../src/index/command-line/processes.ts'
-import { type Encode, encodedIn, recordLine } from '../../../src/index/command-line/program-run.ts'
+import { type Encode, encodedIn, recordLine } from '../../../src/products/chaos/program-run/traffic/encoding.ts'
 import { shellProgram } from '../run/program.ts'
 
 const LIMIT_MS = 60_000

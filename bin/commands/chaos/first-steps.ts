@@ -1,5 +1,7 @@
 // The two ways to look before a run: the input that the program would get, and the topics that it uses.
-import { type Discovery, linesOf, recordLine, type SampleLine } from '../../../src/index/command-line/program-run.ts'
+import type { Discovery } from '../../../src/products/chaos/program-run/discovery.ts'
+import { recordLine } from '../../../src/products/chaos/program-run/traffic/encoding.ts'
+import { linesOf, type SampleLine } from '../../../src/products/chaos/program-run/traffic/sample.ts'
 import { commandAgain } from './again.ts'
 import type { ProgramPlan } from './program-plan.ts'
 import { explanationOf } from './result-text.ts'

@@ -1,6 +1,6 @@
 // Reads the files that the options of a chaos run name.
 import { readFileSync } from 'node:fs'
-import { decodeText } from '../../../src/index/command-line/saved-text.ts'
+import { decodeText } from '../../../src/util/saved-text.ts'
 import { UsageError } from '../failure.ts'
 
 const OF_CONTENT = ['SampleError', 'SqlFileError', 'TextError']

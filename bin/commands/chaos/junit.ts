@@ -1,6 +1,8 @@
 // The result of a chaos run of a program in JUnit's XML, which CI servers show. Pure.
-import { visibleLines } from '../../../src/index/command-line/printing.ts'
-import { type ExperimentResult, type RunResult, type RunSettings, WITHOUT_FAULTS } from '../../../src/index/command-line/program-run.ts'
+
+import { type ExperimentResult, type RunResult, WITHOUT_FAULTS } from '../../../src/products/chaos/program-run/result.ts'
+import type { RunSettings } from '../../../src/products/chaos/program-run/subject.ts'
+import { visibleLines } from '../../../src/util/quote.ts'
 import { explanationOf, findingOf, titleOf } from './result-text.ts'
 
 /** @param again  returns the command that repeats an experiment */

@@ -1,6 +1,9 @@
 // The result of a chaos run of a program as a page, in the words of the terminal.
-import { shellWord } from '../../../src/index/command-line/printing.ts'
-import { type ExperimentResult, programRunPage, type RunResult, type RunSettings } from '../../../src/index/command-line/program-run.ts'
+
+import type { ExperimentResult, RunResult } from '../../../src/products/chaos/program-run/result.ts'
+import type { RunSettings } from '../../../src/products/chaos/program-run/subject.ts'
+import { programRunPage } from '../../../src/products/chaos/report/program-page.ts'
+import { shellWord } from '../../../src/util/quote.ts'
 import { findingOf, gapsOf, labelOf, surveyLines, titleOf, verdictOf } from './result-text.ts'
 
 export interface PageParts {

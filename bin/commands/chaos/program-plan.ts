@@ -1,27 +1,18 @@
 // Turns the options of `ottla chaos run -- COMMAND` into a plan, and refuses before anything runs what cannot work.
 import { resolve } from 'node:path'
-import {
-  DEPENDENCY_KINDS,
-  defaultSample,
-  EXPERIMENT_NAMES,
-  EXPERIMENTS,
-  type ExperimentName,
-  type HttpPlan,
-  type IdRules,
-  type InputSchema,
-  linesOf,
-  loadSchemas,
-  nearestName,
-  type PostgresPlan,
-  type ProxyPlan,
-  parseSample,
-  ROLES,
-  type Role,
-  type RunSettings,
-  type SampleLine,
-  WITHOUT_FAULTS,
-} from '../../../src/index/command-line/program-run.ts'
-import { checkPort } from '../../../src/index/http/lazy-port.ts'
+import { checkPort } from '../../../src/env/real/free-port.ts'
+import type { HttpPlan } from '../../../src/products/chaos/dependencies/http-service.ts'
+import { DEPENDENCY_KINDS } from '../../../src/products/chaos/dependencies/kinds.ts'
+import type { PostgresPlan } from '../../../src/products/chaos/dependencies/postgres/databases.ts'
+import type { ProxyPlan } from '../../../src/products/chaos/dependencies/tcp/proxied-server.ts'
+import { EXPERIMENTS } from '../../../src/products/chaos/program-run/experiments.ts'
+import { EXPERIMENT_NAMES, type ExperimentName, WITHOUT_FAULTS } from '../../../src/products/chaos/program-run/result.ts'
+import type { RunSettings } from '../../../src/products/chaos/program-run/subject.ts'
+import type { InputSchema } from '../../../src/products/chaos/program-run/traffic/input-schema.ts'
+import { defaultSample, linesOf, parseSample, type SampleLine } from '../../../src/products/chaos/program-run/traffic/sample.ts'
+import type { IdRules } from '../../../src/products/chaos/program-run/traffic/slots.ts'
+import { ROLES, type Role } from '../../../src/products/chaos/state/places.ts'
+import { nearestName } from '../../../src/util/nearest.ts'
 import { UsageError, whole } from '../failure.ts'
 import { warn } from '../output.ts'
 import { cannotRun, refuseMisplaced, refuseWrongNames } from '../run/given-command.ts'
@@ -166,7 +157,7 @@ export async function planOf(command: readonly string[], options: ProgramOptions
 /** @throws UsageError */
 export async function inputOf(options: ProgramOptions): Promise<Pick<ProgramPlan, 'sample' | 'schema'>> {
   if (options.schema === undefined) return { sample: sampleOf(options), schema: undefined }
-  const { inputSchema, idRulesOf } = await loadSchemas()
+  const { inputSchema, idRulesOf } = await import('../../../src/products/chaos/program-run/traffic/input-schema.ts')
   const advice = options.sample === undefined ? '. Without --sample FILE, an input has only its id' : ''
   const read = (text: string) => {
     const sample = sampleOf(options, idRulesOf(text))

@@ -1,19 +1,19 @@
 // `ottla chaos run -- COMMAND`: runs the experiments on a program, and prints and writes their results.
 
 import { writeFileSync } from 'node:fs'
+import { type Discovery, discoverTopics } from '../../../src/products/chaos/program-run/discovery.ts'
 import {
-  type Discovery,
-  discoverTopics,
   type ExperimentResult,
-  linesOf,
   type Progress,
   type RunResult,
-  runProgram,
   type Verdict,
   WITHOUT_FAULTS,
-} from '../../../src/index/command-line/program-run.ts'
+} from '../../../src/products/chaos/program-run/result.ts'
+import { runProgram } from '../../../src/products/chaos/program-run/run.ts'
+import { linesOf } from '../../../src/products/chaos/program-run/traffic/sample.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { USAGE, UsageError } from '../failure.ts'
-import { outliveOutput, print, printJson, readerHasGone, remarkInPlace, visible, warn } from '../output.ts'
+import { outliveOutput, print, printJson, readerHasGone, remarkInPlace, warn } from '../output.ts'
 import { endAs } from '../run/command.ts'
 import { commandAgain } from './again.ts'
 import { passwordHider, withoutPasswords } from './dependency-plan.ts'

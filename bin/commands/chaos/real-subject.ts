@@ -1,24 +1,19 @@
 // The program under test as real processes, with its input and result.
 
+import { quietEnv } from '../../../src/env/real/network-env.ts'
 import { Launcher } from '../../../src/index/command-line/processes.ts'
-import {
-  Databases,
-  type Dependency,
-  type DependencySetting,
-  type Encode,
-  HttpService,
-  idNumbers,
-  KafkaTraffic,
-  linesOf,
-  loadRegistry,
-  type OpenSubject,
-  type ProgramProcess,
-  ProxiedServer,
-  quietEnv,
-  type RunRegistry,
-  SqlFileError,
-  variablesFor,
-} from '../../../src/index/command-line/program-run.ts'
+import type { Dependency, DependencySetting } from '../../../src/products/chaos/dependencies/dependency.ts'
+import { HttpService } from '../../../src/products/chaos/dependencies/http-service.ts'
+import { Databases } from '../../../src/products/chaos/dependencies/postgres/databases.ts'
+import { SqlFileError } from '../../../src/products/chaos/dependencies/postgres/migration-tools.ts'
+import type { RunRegistry } from '../../../src/products/chaos/dependencies/schema-registry.ts'
+import { ProxiedServer } from '../../../src/products/chaos/dependencies/tcp/proxied-server.ts'
+import type { OpenSubject, ProgramProcess } from '../../../src/products/chaos/program-run/subject.ts'
+import type { Encode } from '../../../src/products/chaos/program-run/traffic/encoding.ts'
+import { idNumbers } from '../../../src/products/chaos/program-run/traffic/ids.ts'
+import { linesOf } from '../../../src/products/chaos/program-run/traffic/sample.ts'
+import { KafkaTraffic } from '../../../src/products/chaos/program-run/traffic/traffic.ts'
+import { variablesFor } from '../../../src/products/testing/variables.ts'
 import { UsageError } from '../failure.ts'
 import { warn } from '../output.ts'
 import { cannotRun } from '../run/given-command.ts'
@@ -61,7 +56,10 @@ export class RealSubject {
     await this.#databases?.prepare(migrate === undefined ? undefined : runMigrate, tell).catch(cause => {
       throw cause instanceof SqlFileError ? new UsageError(`--sql ${cause.message}`, { cause }) : cause
     })
-    this.#registry = registry && (await (await loadRegistry()).startRegistry(this.#env, registry, settings.jobs ?? 1))
+    if (registry !== undefined) {
+      const { startRegistry } = await import('../../../src/products/chaos/dependencies/schema-registry.ts')
+      this.#registry = await startRegistry(this.#env, registry, settings.jobs ?? 1)
+    }
     this.#encode = await this.#openEncoder()
   }
 

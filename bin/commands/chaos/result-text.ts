@@ -1,23 +1,15 @@
 // The result of a chaos run of a program, in words. Pure.
-import { counted, some, verb, visible } from '../../../src/index/command-line/printing.ts'
-import {
-  aliasesOf,
-  CHECKED,
-  countText,
-  DEPENDENCIES,
-  type ExperimentResult,
-  isStore,
-  mainPlaceOf,
-  nounOf,
-  type Outcome,
-  placeName,
-  ROLES,
-  type Role,
-  type RunResult,
-  type RunSettings,
-  tell,
-  WITHOUT_FAULTS,
-} from '../../../src/index/command-line/program-run.ts'
+
+import { isStore } from '../../../src/products/chaos/dependencies/dependency.ts'
+import { DEPENDENCIES } from '../../../src/products/chaos/dependencies/kinds.ts'
+import { mainPlaceOf } from '../../../src/products/chaos/program-run/main-place.ts'
+import { type ExperimentResult, type Outcome, type RunResult, WITHOUT_FAULTS } from '../../../src/products/chaos/program-run/result.ts'
+import type { RunSettings } from '../../../src/products/chaos/program-run/subject.ts'
+import { aliasesOf, CHECKED, countText, placeName, ROLES, type Role } from '../../../src/products/chaos/state/places.ts'
+import { nounOf } from '../../../src/products/chaos/story/nouns.ts'
+import { tell } from '../../../src/products/chaos/story/story.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { counted, some, verb } from '../../../src/util/words.ts'
 
 /** The word before each result. It has capitals if the result violates the guarantee. */
 const LABELS: Readonly<Record<Outcome, string>> = {

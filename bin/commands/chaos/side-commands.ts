@@ -1,8 +1,9 @@
 // The commands of --migrate, --reset, --feed and --check: lines for the shell, each with a time limit.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { duration } from '../../../src/index/command-line/printing.ts'
 import type { Launcher } from '../../../src/index/command-line/processes.ts'
-import { causeAmong, type SampleRecord } from '../../../src/index/command-line/program-run.ts'
+import type { SampleRecord } from '../../../src/products/chaos/program-run/traffic/sample.ts'
+import { causeAmong } from '../../../src/products/chaos/story/output.ts'
+import { duration } from '../../../src/util/words.ts'
 import { shellProgram } from '../run/program.ts'
 
 type Name = 'migrate' | 'reset' | 'feed' | 'check'

@@ -1,22 +1,24 @@
 // Reads the files and folders of --sql.
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
-import { some } from '../../../src/index/command-line/printing.ts'
 import {
-  changesSchema,
-  databasesIn,
   type MigrationTool,
-  migrationsIn,
   PSQL,
-  parseSqlFile,
-  type SqlFile,
   SqlFileError,
   toolOf,
   UNKNOWN,
+} from '../../../src/products/chaos/dependencies/postgres/migration-tools.ts'
+import {
+  changesSchema,
+  databasesIn,
+  parseSqlFile,
+  type SqlFile,
   withLateDefaults,
-} from '../../../src/index/command-line/program-run.ts'
+} from '../../../src/products/chaos/dependencies/postgres/sql-file.ts'
+import { migrationsIn } from '../../../src/products/chaos/dependencies/postgres/sql-folder.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { some } from '../../../src/util/words.ts'
 import { UsageError } from '../failure.ts'
-import { visible } from '../output.ts'
 import { fromFile } from './given-file.ts'
 
 /** @throws UsageError */

@@ -1,8 +1,10 @@
 // `ottla group lag`: shows how far behind each group is, topic by topic.
 
-import { type LostRecords, lostText } from '../../../src/index/command-line/sizes.ts'
+import { lostText } from '../../../src/limits/disk-budget-text.ts'
+import type { LostRecords } from '../../../src/metrics/node-report.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson, visible } from '../output.ts'
+import { print, printJson } from '../output.ts'
 import { table } from '../table.ts'
 
 interface TopicLag {

@@ -2,8 +2,8 @@
 // Facts: org.apache.kafka.tools.OffsetsUtils. Kafka quotes long names, and those with a comma.
 // Unlike Kafka, this also reads the file as editors and spreadsheets save it: in UTF-16, with semicolons or tabs, a header, blank rows.
 import { readFileSync } from 'node:fs'
-import { decodeText } from '../../../src/index/command-line/saved-text.ts'
-import { visible } from '../output.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { decodeText } from '../../../src/util/saved-text.ts'
 
 export interface SavedOffset {
   /** Undefined in a file for one group. */

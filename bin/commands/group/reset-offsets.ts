@@ -1,10 +1,11 @@
 // `ottla group reset-offsets`: changes the offsets from which a group continues.
 
-import { counted } from '../../../src/index/command-line/printing.ts'
 import type { Admin } from '../../../src/index.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { counted } from '../../../src/util/words.ts'
 import { type ClientOptions, withKafka } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
-import { print, printJson, visible } from '../output.ts'
+import { print, printJson } from '../output.ts'
 import { parsePosition } from '../records/position.ts'
 import { table } from '../table.ts'
 import { findPartitions, parseTopicPartitions } from '../topic-partitions.ts'

@@ -1,6 +1,6 @@
 // `--allow-host`: names by which the HTTP servers of a command may be called.
 import { Option } from 'commander'
-import { whyNoHostName } from '../../../src/index/address.ts'
+import { whyNoHostName } from '../../../src/util/address.ts'
 import { UsageError } from '../failure.ts'
 
 export interface AllowHostOption {

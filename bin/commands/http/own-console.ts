@@ -1,9 +1,9 @@
 // `ottla start --console`: the console beside the brokers that this process starts. A start only listens; the first request loads the rest.
 import { hostname } from 'node:os'
-import { formatAddress, isLoopback, parseServiceAddress } from '../../../src/index/address.ts'
+import { LazyPort } from '../../../src/env/real/http/port.ts'
 import type { ConsoleListener } from '../../../src/index/http/console-listener.ts'
-import { LazyPort } from '../../../src/index/http/lazy-port.ts'
 import type { Logger } from '../../../src/index.ts'
+import { formatAddress, isLoopback, parseServiceAddress } from '../../../src/util/address.ts'
 import { UsageError } from '../failure.ts'
 import { isOnThisMachine } from '../typed/credentials.ts'
 import { allowedHostsIn } from './allowed-hosts.ts'

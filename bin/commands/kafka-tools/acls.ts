@@ -1,9 +1,10 @@
 // `ottla kafka-acls`: lists, adds and removes ACLs.
 import { createInterface } from 'node:readline/promises'
 import type { Acl, AclFilter, Admin } from '../../../src/index.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { OPERATIONS_OF, operationNamed } from '../access/acl-words.ts'
 import { withAdmin } from '../connection.ts'
-import { print, visible } from '../output.ts'
+import { print } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'
 

@@ -1,6 +1,7 @@
 // `ottla kafka-broker-api-versions`: lists the brokers, and the versions of each API that they support. Health checks call it.
-import { formatAddress } from '../../../src/index/address.ts'
+
 import { apiVersionsOf } from '../../../src/index/command-line/api-versions.ts'
+import { formatAddress } from '../../../src/util/address.ts'
 import { withAdmin } from '../connection.ts'
 import { print } from '../output.ts'
 import { Arguments } from './arguments.ts'

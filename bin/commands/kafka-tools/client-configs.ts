@@ -1,7 +1,8 @@
 // `ottla kafka-configs` for users, client ids and addresses: their quotas, and the SCRAM credentials of users.
 // Differs from Kafka 4.3: one command may set both SCRAM mechanisms of a user, as it could with ZooKeeper.
 import type { Admin } from '../../../src/index.ts'
-import { print, visible } from '../output.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { print } from '../output.ts'
 import { ToolError } from './arguments.ts'
 
 const KINDS = {

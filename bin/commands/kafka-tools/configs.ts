@@ -1,7 +1,8 @@
 // `ottla kafka-configs`: shows and changes settings of topics, brokers, loggers and groups. client-configs.ts has users and clients.
 import type { Admin, ConfigEntry } from '../../../src/index.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { withAdmin } from '../connection.ts'
-import { print, visible } from '../output.ts'
+import { print } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { alterClients, type Changes, CLIENT_TYPES, type ClientEntity, describeClients } from './client-configs.ts'
 import { clientProperties, propertiesIn } from './properties.ts'

@@ -1,11 +1,12 @@
 // `ottla kafka-consumer-groups`: shows groups with their lag, moves their offsets, and deletes groups and offsets.
 
-import { formatAddress } from '../../../src/index/address.ts'
 import type { Admin, GroupDescription, GroupListing, KafkaError, KafkaOptions } from '../../../src/index.ts'
+import { formatAddress } from '../../../src/util/address.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { withKafka } from '../connection.ts'
 import { warnOfCommitter } from '../group/committer.ts'
 import { csvLine, offsetsFor, readOffsetsFile } from '../group/offsets-file.ts'
-import { print, visible, warn } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { columns } from '../table.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'

@@ -1,7 +1,7 @@
 // The properties that people give to Kafka's tools: for the client (--command-config, --command-property) and for the form of records.
 import { readFileSync } from 'node:fs'
 import type { ClientSecurity } from '../../../src/index/command-line/client-security.ts'
-import { isPropertyName } from '../../../src/index/command-line/printing.ts'
+import { isPropertyName } from '../../../src/util/input/secrets.ts'
 import { warn } from '../output.ts'
 import { ToolError } from './arguments.ts'
 

@@ -2,7 +2,7 @@
 // They print what Kafka 4.3 prints where scripts read it, and have its exit codes: 0, or 1 for everything that goes wrong.
 // They are commands of `ottla` and not of their own, so that an installation never replaces the tools of a real Kafka.
 
-import { VERSION } from '../../../src/index/command-line/printing.ts'
+import { VERSION } from '../../../src/env/version.ts'
 import { explain, UNREACHABLE, USAGE } from '../failure.ts'
 import { print, warn } from '../output.ts'
 import { HelpWanted, ToolError } from './arguments.ts'

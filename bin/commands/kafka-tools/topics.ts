@@ -1,7 +1,8 @@
 // `ottla kafka-topics`
 import type { Admin, PartitionDescription, TopicDescription } from '../../../src/index.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { withAdmin } from '../connection.ts'
-import { print, visible } from '../output.ts'
+import { print } from '../output.ts'
 import { Arguments, ToolError } from './arguments.ts'
 import { clientProperties } from './properties.ts'
 

@@ -3,8 +3,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
-import { parseBindAddress } from '../../../src/index/address.ts'
 import type { ClientSecurity } from '../../../src/index/command-line/client-security.ts'
+import { parseBindAddress } from '../../../src/util/address.ts'
 
 const PROBE_MS = 2000
 

@@ -1,7 +1,8 @@
 // Messages between the parent of a local cluster and a node process, over the channel of a forked process.
-import type { DoorFault } from '../../../src/index/chaos.ts'
+
 import type { TlsKeys } from '../../../src/index/http/console-listener.ts'
 import type { LogLevel } from '../../../src/index.ts'
+import type { DoorFault } from '../../../src/products/testing/faults/table.ts'
 import type { ConsoleAddress, OwnCluster } from '../http/own-console.ts'
 
 /** Settings with which a node of a local cluster is started. */

@@ -2,7 +2,7 @@
 // So they lie below the range from which the system takes ports for outgoing connections:
 // otherwise a client could take the port of a node that is down, or connect to itself.
 import { readFileSync } from 'node:fs'
-import { checkPort } from '../../../src/index/http/lazy-port.ts'
+import { checkPort } from '../../../src/env/real/free-port.ts'
 import { EnvError } from '../../../src/index.ts'
 
 const LEAST = 10_000

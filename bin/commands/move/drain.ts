@@ -1,9 +1,10 @@
 // `ottla node drain` and `ottla node remove`: take a broker out of the cluster for good.
 // First its replicas move to other brokers, then the user stops it, then its registration is removed.
 
-import { askWhere, nameOf, planDrain, requireBroker, some } from '../../../src/index/command-line/moves.ts'
-import { counted } from '../../../src/index/command-line/printing.ts'
 import type { Admin } from '../../../src/index.ts'
+import { askWhere, nameOf, planDrain, requireBroker } from '../../../src/products/operations/moves/moves.ts'
+import { some } from '../../../src/products/operations/moves/relocation.ts'
+import { counted } from '../../../src/util/words.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { whole } from '../failure.ts'
 import { print, printJson } from '../output.ts'

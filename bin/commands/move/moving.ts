@@ -1,9 +1,10 @@
 // Shared by the commands that move replicas: finds where replicas are, starts moves, shows them, and waits until they are finished.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { askWhere, beginAll, type Located, nameOf, type Relocation, targetOf } from '../../../src/index/command-line/moves.ts'
-import { counted } from '../../../src/index/command-line/printing.ts'
 import type { Admin, OngoingReassignment, Reassignment } from '../../../src/index.ts'
+import { askWhere, beginAll, nameOf, targetOf } from '../../../src/products/operations/moves/moves.ts'
+import type { Located, Relocation } from '../../../src/products/operations/moves/relocation.ts'
+import { counted } from '../../../src/util/words.ts'
 import { print, printJson, remark } from '../output.ts'
 import { table } from '../table.ts'
 import { freeAgain, slowDown } from './throttle.ts'

@@ -1,9 +1,10 @@
 // A file with planned moves, in the format of kafka-reassign-partitions:
 // {"version": 1, "partitions": [{"topic": "orders", "partition": 0, "replicas": [1, 2, 3]}]}
 import { readFileSync } from 'node:fs'
-import { type Located, nameOf, type Relocation } from '../../../src/index/command-line/moves.ts'
-import { decodeText, TextError } from '../../../src/index/command-line/saved-text.ts'
 import { nearestName } from '../../../src/index/settings.ts'
+import { nameOf } from '../../../src/products/operations/moves/moves.ts'
+import type { Located, Relocation } from '../../../src/products/operations/moves/relocation.ts'
+import { decodeText, TextError } from '../../../src/util/saved-text.ts'
 import { UsageError } from '../failure.ts'
 
 const EXPECTED = '{"version": 1, "partitions": [{"topic": "orders", "partition": 0, "replicas": [1, 2, 3]}]}'

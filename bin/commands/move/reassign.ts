@@ -1,7 +1,8 @@
 // `ottla partition reassign`: moves replicas of partitions to other brokers while the partitions stay in service.
 
-import { askWhere, type Located, type Placed, type Relocation, relocate, some } from '../../../src/index/command-line/moves.ts'
 import type { Admin } from '../../../src/index.ts'
+import { askWhere, type Placed } from '../../../src/products/operations/moves/moves.ts'
+import { type Located, type Relocation, relocate, some } from '../../../src/products/operations/moves/relocation.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { print } from '../output.ts'

@@ -1,7 +1,7 @@
 // `ottla quorum …`
 
-import { counted, duration } from '../../../src/index/command-line/printing.ts'
 import type { QuorumReplica } from '../../../src/index.ts'
+import { counted, duration } from '../../../src/util/words.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { print, printJson } from '../output.ts'
 import { table } from '../table.ts'

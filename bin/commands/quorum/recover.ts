@@ -1,6 +1,7 @@
 // `ottla quorum recover`: makes a stopped node the only voter of its cluster.
-import { counted } from '../../../src/index/command-line/printing.ts'
+
 import { type Recovered, recoverDirectory } from '../../../src/index/command-line/recover-quorum.ts'
+import { counted } from '../../../src/util/words.ts'
 import { UsageError, whole } from '../failure.ts'
 import { nodeDirectory, readClusterFile } from '../local/cluster-file.ts'
 import { print, printJson } from '../output.ts'

@@ -1,8 +1,10 @@
 // Converts records to and from JSON without losing bytes: UTF-8 becomes a string, other bytes become { "base64":
 // "…" }, and null stays null. Any other object or list as key or value stands for its JSON text.
 // An export of the console may have a decoded key or value, and its bytes in "original".
-import { checkOf, HIDDEN, hasHiddenField, isDocument, JSON_TOKEN } from '../../../src/index/http/export-line.ts'
+
 import { nearestName } from '../../../src/index/settings.ts'
+import { checkOf, HIDDEN, hasHiddenField, isDocument } from '../../../src/products/console/http/records/export-line.ts'
+import { JSON_TOKEN } from '../../../src/products/operations/records/exact-json.ts'
 
 export type JsonBytes = string | { readonly base64: string } | null
 

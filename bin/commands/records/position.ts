@@ -1,5 +1,5 @@
 // Parses a position in a partition: `consume -o`, `topic delete-records --before`, `group reset-offsets --to-datetime`.
-import { positionOf, type WrittenOffset } from '../../../src/index/command-line/written-time.ts'
+import { positionOf, type WrittenOffset } from '../../../src/products/operations/written-time.ts'
 import { UsageError } from '../failure.ts'
 import { asUsage } from '../typed/quantity.ts'
 

@@ -3,8 +3,8 @@
 // unchanged. A byte-order mark at the start of the input marks it as text: the mark is dropped, and UTF-16 is converted to UTF-8.
 import { createReadStream, fstatSync, openSync, readSync } from 'node:fs'
 import type { Readable } from 'node:stream'
-import { aboutByte, invalidUtf8At, TextError, Utf8Converter } from '../../../src/index/command-line/saved-text.ts'
 import type { ProducerRecord } from '../../../src/index.ts'
+import { aboutByte, invalidUtf8At, TextError, Utf8Converter } from '../../../src/util/saved-text.ts'
 import { settings, whole } from '../failure.ts'
 import { parseJsonRecord } from './json-record.ts'
 import { linesOf } from './lines.ts'

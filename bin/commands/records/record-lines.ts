@@ -1,7 +1,8 @@
 // Formats consumed records for output: as JSON, as plain keys and values, or by a template.
 import type { ConsumedRecord } from '../../../src/index.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { UsageError } from '../failure.ts'
-import { print, recordPart, visible } from '../output.ts'
+import { print, recordPart } from '../output.ts'
 import { toJsonBytes } from './json-record.ts'
 import { separatorBytes } from './separator.ts'
 import { templateOf } from './template.ts'

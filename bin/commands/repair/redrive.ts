@@ -8,7 +8,7 @@ import {
   type Selection,
   withClient,
 } from '../../../src/index/command-line/consumers.ts'
-import { counted, duration, verb } from '../../../src/index/command-line/printing.ts'
+import { counted, duration, verb } from '../../../src/util/words.ts'
 import { type ClientOptions, withKafka } from '../connection.ts'
 import { UsageError, whole } from '../failure.ts'
 import { outliveReader, print, printJson, remark, remarkInPlace } from '../output.ts'

@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { clientProperties, type TestBed } from '../../../src/index/test-kit.ts'
+import { clientProperties } from '../../../src/products/testing/fixtures/client-access.ts'
+import type { TestBed } from '../../../src/products/testing/fixtures/test-bed.ts'
 import { warn } from '../output.ts'
 
 export interface AccessFiles {

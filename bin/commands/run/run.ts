@@ -1,6 +1,7 @@
 // `ottla run -- COMMAND`: a cluster for as long as a command runs. The nodes are in this process, so none outlives it.
 
-import { type EnclosingRun, RUN_VARIABLE, variablesFor } from '../../../src/index/test-kit.ts'
+import { type EnclosingRun, RUN_VARIABLE } from '../../../src/products/testing/fixtures/enclosing-run.ts'
+import { variablesFor } from '../../../src/products/testing/variables.ts'
 import { outliveOutput, warn } from '../output.ts'
 import type { StartOptions } from '../start/start.ts'
 import { openTestCluster, readyObject } from '../start/test-cluster.ts'

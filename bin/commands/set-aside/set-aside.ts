@@ -2,9 +2,9 @@
 
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { counted } from '../../../src/index/command-line/printing.ts'
 import { countIntact, listSetAside, readIntact, realDisk, type SetAsideEntry } from '../../../src/index/command-line/set-aside.ts'
-import { sizeText } from '../../../src/index/command-line/sizes.ts'
+import { sizeText } from '../../../src/limits/sizes.ts'
+import { counted } from '../../../src/util/words.ts'
 import { UsageError } from '../failure.ts'
 import { print, printJson, warn } from '../output.ts'
 import { formatOf, printAll } from '../records/record-lines.ts'

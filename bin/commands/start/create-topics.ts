@@ -1,5 +1,5 @@
 // Creates the topics of KAFKA_CREATE_TOPICS when the node has started.
-import { topicsToCreate } from '../../../src/index/command-line/image.ts'
+import { topicsToCreate } from '../../../src/config/image/topic-list.ts'
 import type { KafkaError, NewTopic } from '../../../src/index.ts'
 
 /** How long the topics of a cluster wait for brokers that are still starting. */

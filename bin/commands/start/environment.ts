@@ -2,7 +2,7 @@
 // Variables that name no setting are ignored with a remark, not refused:
 // Kubernetes sets variables such as OTTLA_PORT=tcp://… in every container if there is a Service called `ottla`.
 // Compose files and CI jobs replace a missing value by nothing. So an empty variable is not set, unless its setting has an empty value.
-import { isOfKubernetes } from '../../../src/index/command-line/image.ts'
+import { isOfKubernetes } from '../../../src/config/image/kubernetes.ts'
 
 export interface EnvironmentSettings {
   readonly config: Readonly<Record<string, string>>

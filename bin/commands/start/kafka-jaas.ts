@@ -2,7 +2,8 @@
 // A broker reads its sections KafkaServer and LISTENER.KafkaServer, and Kafka's tools read KafkaClient.
 // Facts: org.apache.kafka.common.security.JaasContext.
 import { readFileSync } from 'node:fs'
-import { decodeText, type JaasSection, parseJaasFile } from '../../../src/index/command-line/jaas-file.ts'
+import { type JaasSection, parseJaasFile } from '../../../src/security/sasl/jaas.ts'
+import { decodeText } from '../../../src/util/saved-text.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 

@@ -2,9 +2,9 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { isPropertyName, withoutSecrets } from '../../../src/index/command-line/printing.ts'
 import type { Property } from '../../../src/index/settings.ts'
 import type { Logger } from '../../../src/index.ts'
+import { isPropertyName, withoutSecrets } from '../../../src/util/input/secrets.ts'
 import { UsageError } from '../failure.ts'
 import { allowedHosts } from '../http/allowed-hosts.ts'
 import { DEFAULT_DIRECTORY } from '../local/cluster-file.ts'

@@ -1,5 +1,5 @@
 // Converts the options for one node of a cluster on several machines to Kafka's settings.
-import { formatAddress } from '../../../src/index/address.ts'
+import { formatAddress } from '../../../src/util/address.ts'
 import { UsageError, whole } from '../failure.ts'
 
 export interface PlaceOptions {

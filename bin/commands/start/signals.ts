@@ -1,5 +1,5 @@
 // The signals that end a command which serves.
-import { exitProcess } from '../../../src/index/command-line/exit.ts'
+import { exitProcess } from '../../../src/env/real/storage/exit.ts'
 import type { Logger } from '../../../src/index.ts'
 
 const EXIT_CODES = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const

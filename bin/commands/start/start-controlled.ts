@@ -1,6 +1,6 @@
 // `ottla start --control`, `--for-tests`, and `--memory` with -n: runs a cluster for tests in this process until a signal ends it.
 
-import { sharedCluster } from '../../../src/index/test-kit.ts'
+import { sharedCluster } from '../../../src/products/testing/fixtures/enclosing-run.ts'
 import { whole } from '../failure.ts'
 import { consoleText } from '../http/own-console.ts'
 import { print, printJson } from '../output.ts'

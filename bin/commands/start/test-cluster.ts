@@ -1,26 +1,18 @@
 // A cluster for tests, with all nodes in this process and their data in memory, and the servers beside it: the control API, the schema
 // registry and the console. For `ottla start --control`, `ottla start --for-tests` and `ottla run`.
 
-import { VERSION } from '../../../src/index/command-line/printing.ts'
-import { writeToStderr } from '../../../src/index/own-output.ts'
-import {
-  type ContainerRequest,
-  ControlApi,
-  clientProperties,
-  containerPlan,
-  createListed,
-  externalAddress,
-  firstLogin,
-  type HttpServer,
-  NeedsEmbeddedCluster,
-  openExternal,
-  type SharedCluster,
-  securityProtocolOf,
-  serveHttp,
-  type TestBed,
-  variablesFor,
-  WorkerCluster,
-} from '../../../src/index/test-kit.ts'
+import { type HttpServer, serveHttp } from '../../../src/env/real/http/server.ts'
+import { writeToStderr } from '../../../src/env/real/own-output.ts'
+import { VERSION } from '../../../src/env/version.ts'
+import { type ContainerRequest, containerPlan } from '../../../src/products/testing/container/plan.ts'
+import { ControlApi } from '../../../src/products/testing/control/control-api.ts'
+import { clientProperties, firstLogin, securityProtocolOf } from '../../../src/products/testing/fixtures/client-access.ts'
+import type { SharedCluster } from '../../../src/products/testing/fixtures/enclosing-run.ts'
+import { createListed } from '../../../src/products/testing/fixtures/listed-topics.ts'
+import { NeedsEmbeddedCluster, type TestBed } from '../../../src/products/testing/fixtures/test-bed.ts'
+import { externalAddress, openExternal } from '../../../src/products/testing/fixtures/with-kafka.ts'
+import { WorkerCluster } from '../../../src/products/testing/fixtures/worker-cluster.ts'
+import { variablesFor } from '../../../src/products/testing/variables.ts'
 import { UsageError } from '../failure.ts'
 import { allowedHostsIn } from '../http/allowed-hosts.ts'
 import {

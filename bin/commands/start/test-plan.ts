@@ -1,8 +1,9 @@
 // Turns the options of `ottla start` into those of a cluster for tests.
 
 import { knownSettings, whyWithoutEffect } from '../../../src/index/settings.ts'
-import { configForTests, Snapshot } from '../../../src/index/test-kit.ts'
 import type { StartClusterOptions } from '../../../src/index/testing.ts'
+import { Snapshot } from '../../../src/products/testing/cluster.ts'
+import { configForTests } from '../../../src/products/testing/fixtures/worker-cluster.ts'
 import { settings, UsageError, whole } from '../failure.ts'
 import { splitByNode } from './by-node.ts'
 import { type GivenSettings, givenSettings, withEnvironment } from './node-settings.ts'

@@ -1,8 +1,8 @@
 // `ottla cluster …`
 
-import { formatAddress } from '../../../src/index/address.ts'
-import { counted, some } from '../../../src/index/command-line/printing.ts'
-import { askStatus, isStall } from '../../../src/index/command-line/status.ts'
+import { askStatus, isStall } from '../../../src/products/operations/state/status.ts'
+import { formatAddress } from '../../../src/util/address.ts'
+import { counted, some } from '../../../src/util/words.ts'
 import { type ClientOptions, withAdmin } from '../connection.ts'
 import { FAILED } from '../failure.ts'
 import { print, printJson } from '../output.ts'

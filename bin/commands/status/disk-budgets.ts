@@ -1,7 +1,8 @@
 // The disk budgets in a status: what they hold, and what goes next. Does no I/O.
-import { holderText, nextText, sizeText } from '../../../src/index/command-line/sizes.ts'
-import type { NodeStatus } from '../../../src/index/command-line/status.ts'
-import { visible } from '../output.ts'
+import { holderText, nextText } from '../../../src/limits/disk-budget-text.ts'
+import { sizeText } from '../../../src/limits/sizes.ts'
+import type { NodeStatus } from '../../../src/products/operations/state/status.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { table } from '../table.ts'
 
 const HOLDERS_SHOWN = 3

@@ -1,6 +1,7 @@
 // The screen of `cluster watch`: shows as much as fits into the terminal, with problems first. Does no I/O.
-import type { ClusterState, ClusterStatus } from '../../../src/index/command-line/status.ts'
-import { visible } from '../output.ts'
+import type { ClusterState } from '../../../src/products/operations/state/cluster-state.ts'
+import type { ClusterStatus } from '../../../src/products/operations/state/status.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { type Rates, statusText } from './text.ts'
 
 export interface Frame {

@@ -1,10 +1,16 @@
 // Formats a status as text. Does no I/O.
 
-import { formatAddress } from '../../../src/index/address.ts'
-import { counted, duration } from '../../../src/index/command-line/printing.ts'
-import { sizeText } from '../../../src/index/command-line/sizes.ts'
-import { type ClusterStatus, concernText, isStall, type NodeStatus, type TopicStatus } from '../../../src/index/command-line/status.ts'
-import { visible } from '../output.ts'
+import { sizeText } from '../../../src/limits/sizes.ts'
+import {
+  type ClusterStatus,
+  concernText,
+  isStall,
+  type NodeStatus,
+  type TopicStatus,
+} from '../../../src/products/operations/state/status.ts'
+import { formatAddress } from '../../../src/util/address.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { counted, duration } from '../../../src/util/words.ts'
 import { table } from '../table.ts'
 import { budgetsText } from './disk-budgets.ts'
 

@@ -1,7 +1,8 @@
 // `ottla cluster watch`: a live screen on a terminal; otherwise one line for each event.
 
 import { watchCluster, withClient } from '../../../src/index/command-line/consumers.ts'
-import { type ClusterState, type ClusterStatus, concernText, hasOwnFields, statusOf } from '../../../src/index/command-line/status.ts'
+import type { ClusterState } from '../../../src/products/operations/state/cluster-state.ts'
+import { type ClusterStatus, concernText, hasOwnFields, statusOf } from '../../../src/products/operations/state/status.ts'
 import { type ClientOptions, withKafka } from '../connection.ts'
 import { whole } from '../failure.ts'
 import { print, printJson } from '../output.ts'

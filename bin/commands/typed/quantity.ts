@@ -1,5 +1,5 @@
 // Reads the durations and sizes in options and settings.
-import * as written from '../../../src/index/command-line/written-time.ts'
+import * as written from '../../../src/products/operations/written-quantity.ts'
 import { settings, UsageError } from '../failure.ts'
 
 /** @throws UsageError for a duration with two meanings, such as `6M` */

@@ -50,3 +50,6 @@ export function realNetworkEnv({ logger = realLogger() }: { readonly logger?: Lo
     warnOfMissingBinaries,
   }
 }
+
+/** For clients whose warnings are expected, such as Ottla's own in a chaos run. */
+export const quietEnv = (): NetworkEnv => realNetworkEnv({ logger: { log: () => {} } })

@@ -4,7 +4,8 @@ import { commandAgain } from '../../../bin/commands/chaos/again.ts'
 import { junitOf } from '../../../bin/commands/chaos/junit.ts'
 import { endOf, explanationOf, rowOf } from '../../../bin/commands/chaos/result-text.ts'
 import { wrapped } from '../../../bin/commands/wrap.ts'
-import type { ExperimentResult, RunResult, RunSettings } from '../../../src/index/command-line/program-run.ts'
+import type { ExperimentResult, RunResult } from '../../../src/products/chaos/program-run/result.ts'
+import type { RunSettings } from '../../../src/products/chaos/program-run/subject.ts'
 import { timelineOf } from '../../../src/products/chaos/story/timeline.ts'
 
 const SETTINGS: RunSettings = {

@@ -1,9 +1,9 @@
 // The picture of `ottla chaos run`, for a constructed run.
 import { expect, test } from 'vitest'
-import { FAULTS, type Fault } from '../../../../src/index/chaos.ts'
 import { picture } from '../../../../src/products/chaos/cluster-run/picture.ts'
 import { leadsOf, longestStallOf, type RunRecord } from '../../../../src/products/chaos/cluster-run/record.ts'
 import { recordingOf } from '../../../../src/products/chaos/cluster-run/recording.ts'
+import { FAULTS, type Fault } from '../../../../src/products/testing/faults/table.ts'
 
 const struck = (fault: Fault, node: number, fromMs: number, overMs: number) => ({
   fault,

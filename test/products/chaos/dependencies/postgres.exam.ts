@@ -3,6 +3,7 @@ import { existsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import postgres from 'postgres'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { quietEnv } from '../../../../src/env/real/network-env.ts'
 import {
   findPostgres,
   removeServer,
@@ -10,7 +11,6 @@ import {
   SUPERUSER,
   startServer,
 } from '../../../../src/env/real/processes/postgres-server.ts'
-import { quietEnv } from '../../../../src/index/command-line/program-run.ts'
 import { Databases } from '../../../../src/products/chaos/dependencies/postgres/databases.ts'
 import { inSession, type Login, Session } from '../../../../src/products/chaos/dependencies/postgres/session.ts'
 import { parseSqlFile } from '../../../../src/products/chaos/dependencies/postgres/sql-file.ts'

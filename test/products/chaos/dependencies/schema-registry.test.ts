@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest'
-import { quietEnv } from '../../../../src/index/command-line/program-run.ts'
+import { quietEnv } from '../../../../src/env/real/network-env.ts'
 import { startRegistry } from '../../../../src/products/chaos/dependencies/schema-registry.ts'
 import { inputSchema } from '../../../../src/products/chaos/program-run/traffic/input-schema.ts'
 

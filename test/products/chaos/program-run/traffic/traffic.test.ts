@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { Kafka } from '../../../../../src/client/kafka.ts'
-import { quietEnv } from '../../../../../src/index/command-line/program-run.ts'
+import { quietEnv } from '../../../../../src/env/real/network-env.ts'
 import { parseSample } from '../../../../../src/products/chaos/program-run/traffic/sample.ts'
 import { KafkaTraffic, type SideDoors, type TrafficPlan } from '../../../../../src/products/chaos/program-run/traffic/traffic.ts'
 import { startCluster } from '../../../../../src/products/testing/cluster.ts'
