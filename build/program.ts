@@ -33,7 +33,7 @@ const TOOLS_ENTRY = 'tools-entry.js'
  * all that they import statically. test/build/program.exam.ts shows if one is missing.
  */
 const IMPORTED_BY_A_NODE: readonly RegExp[] = [
-  /\/bin\/commands\/(?:start\/start|local\/ports)\.ts$/,
+  /\/bin\/commands\/start\/start\.ts$/,
   /\/src\/index\/(?:settings|libp2p-in-thread)\.ts$/,
   /\/src\/env\/real\/(?:env|logger|process)\.ts$/,
   /\/node_modules\/level\/index\.js$/,

@@ -70,6 +70,7 @@ const PARTS: readonly string[] = [
   'bin',
   'fuzz',
   'src/index',
+  'src/products/local-cluster',
   'src/products/learn',
   'src/products/simulation',
   'src/products/kafkajs',
@@ -123,14 +124,28 @@ const USERS_OF_CLIENT = /^(fuzz|src\/(index|products|archive\/restore))\b/
 
 /** The interfaces, and what every version of them shares; the versions themselves are chosen by the entry points, tests and simulators. */
 const DOORS = /^src\/env\/[a-z-]+\.ts$/
-const MAY_CHOOSE_DOORS = /^src\/(index|products\/(learn|simulation|kafkajs|chaos|testing))$/
+const MAY_CHOOSE_DOORS = /^src\/(index|products\/(local-cluster|learn|simulation|kafkajs|chaos|testing))$/
 
-/** Code that touches the real world: the real doors, the sandbox that stands in for Node, and the command line. */
-const TOUCHES_THE_WORLD = /^(src\/env\/real|src\/products\/simulation\/sandbox|bin)\//
+/** Code that touches the real world: the real doors, the sandbox that stands in for Node, local clusters and the command line. */
+const TOUCHES_THE_WORLD = /^(src\/env\/real|src\/products\/(simulation\/sandbox|local-cluster)|bin)\//
 
 function partOf(path: string): string | undefined {
   if (path === 'src/index.ts') return 'src/index'
   return PARTS.find(part => path.startsWith(`${part}/`))
+}
+
+/** Returns the cycles that can be reached from `starts`. */
+function cyclesFrom(starts: readonly string[], next: (from: string) => readonly string[]): string[] {
+  const cycles: string[] = []
+  const seen = new Set<string>()
+  const visit = (at: string, way: readonly string[]): void => {
+    if (way.includes(at)) cycles.push([...way.slice(way.indexOf(at)), at].join(' → '))
+    if (seen.has(at)) return
+    seen.add(at)
+    for (const target of new Set(next(at))) visit(target, [...way, at])
+  }
+  for (const start of starts) visit(start, [])
+  return cycles
 }
 
 describe('imports', () => {
@@ -170,16 +185,21 @@ describe('imports', () => {
   })
 
   test('no circle of files imports values', () => {
-    const circles: string[] = []
-    const seen = new Set<string>()
-    const visit = (path: string, way: readonly string[]): void => {
-      if (way.includes(path)) circles.push([...way.slice(way.indexOf(path)), path].join(' → '))
-      if (seen.has(path) || !text.has(path)) return
-      seen.add(path)
-      for (const { target, typeOnly, isLazy } of importsOf(path)) if (!typeOnly && !isLazy) visit(target, [...way, path])
-    }
-    for (const path of sources) visit(path, [])
-    expect(circles).toEqual([])
+    const loaded = (path: string) => importsOf(path).filter(({ target, typeOnly, isLazy }) => text.has(target) && !typeOnly && !isLazy)
+    expect(cyclesFrom(sources, path => loaded(path).map(({ target }) => target))).toEqual([])
+  })
+
+  test('the command line has no cycle of files through `import()`, and no cycle of folders at all', () => {
+    const files = filesUnder('bin')
+    const imports = (path: string) => importsOf(path).filter(({ target }) => files.includes(target))
+    const loadedFiles = (path: string) => imports(path).flatMap(({ target, typeOnly }) => (typeOnly ? [] : [target]))
+    const usedFolders = (folder: string) =>
+      files
+        .filter(path => dirname(path) === folder)
+        .flatMap(imports)
+        .map(({ target }) => dirname(target))
+        .filter(other => other !== folder)
+    expect([...cyclesFrom(files, loadedFiles), ...cyclesFrom(files.map(dirname), usedFolders)]).toEqual([])
   })
 
   test('a room of the log imports only what stands below it', () => {
@@ -367,7 +387,6 @@ describe('state of the process', () => {
 
 /** The files that are longer than 500 lines. A file with two jobs is split instead. */
 const LONG_BECAUSE: Readonly<Record<string, string>> = {
-  'bin/commands/main.ts': 'it is the table of all commands and flags; their work is loaded from other files',
   'src/coordinators/group/shard.ts': 'it is one core, with a decision for each request to a group',
   'src/log/log-store.ts': 'opening, deleting and closing the logs of a node wait for each other',
   'src/log/recovery/recovery.ts': 'the order of its steps is what keeps records safe, and is read from top to bottom',

@@ -1,6 +1,6 @@
 // The replicas of partitions without a leader, as `topic describe` and `partition elect` show them.
 import type { ReplicaEnd, readReplicaEnds } from '../../src/index/command-line/replica-ends.ts'
-import { table } from './table.ts'
+import { table } from './terminal/table.ts'
 
 /** Loads the code, and sends requests, only if a partition has no leader. */
 export const logEndsOf: typeof readReplicaEnds = async (connection, topics) => {

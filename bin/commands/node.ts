@@ -2,11 +2,11 @@
 
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { FAILED, UsageError, whole } from './failure.ts'
-import { readClusterFile } from './local/cluster-file.ts'
-import { type Action, askParent, type ControlNode } from './local/control.ts'
-import { print, printJson } from './output.ts'
-import { table } from './table.ts'
+import { readClusterFile } from '../../src/products/local-cluster/cluster-file.ts'
+import { type Action, askParent, type ControlNode } from '../../src/products/local-cluster/control.ts'
+import { FAILED, UsageError, whole } from './terminal/failure.ts'
+import { print, printJson } from './terminal/output.ts'
+import { table } from './terminal/table.ts'
 
 interface NodeOptions {
   readonly data: string
@@ -47,7 +47,7 @@ function optionsOf(command: Command): NodeOptions {
 }
 
 async function ask(action: Action, nodes: readonly number[], options: NodeOptions): Promise<readonly ControlNode[]> {
-  if (options.control !== undefined) return (await import('./local/controlled.ts')).askControl(options.control, { action, nodes })
+  if (options.control !== undefined) return (await import('./connection/control-api.ts')).askControl(options.control, { action, nodes })
   const directory = resolve(options.data)
   const file = readClusterFile(directory)
   if (file === undefined)

@@ -1,9 +1,9 @@
 // `ottla partition …`
 import type { Admin, Election } from '../../src/index.ts'
-import { type ClientOptions, withKafka } from './connection.ts'
-import { UsageError, whole } from './failure.ts'
+import { type ClientOptions, withKafka } from './connection/connection.ts'
 import { logEndsOf, logEndsTable } from './log-ends.ts'
-import { print, printJson, warn } from './output.ts'
+import { UsageError, whole } from './terminal/failure.ts'
+import { print, printJson, warn } from './terminal/output.ts'
 
 export interface ElectOptions extends ClientOptions {
   readonly topic?: string

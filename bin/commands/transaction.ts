@@ -2,11 +2,11 @@
 
 import type { Admin } from '../../src/index.ts'
 import { visible } from '../../src/util/quote.ts'
-import { type ClientOptions, withAdmin } from './connection.ts'
-import { UsageError, whole } from './failure.ts'
-import { print, printJson } from './output.ts'
-import { table } from './table.ts'
-import { parseTopicPartitions } from './topic-partitions.ts'
+import { type ClientOptions, withAdmin } from './connection/connection.ts'
+import { UsageError, whole } from './terminal/failure.ts'
+import { print, printJson } from './terminal/output.ts'
+import { table } from './terminal/table.ts'
+import { parseTopicPartitions } from './typed/topic-partitions.ts'
 
 type Transactions = Admin['transactions']
 type OpenTransaction = Awaited<ReturnType<Transactions['listOpen']>>[number]

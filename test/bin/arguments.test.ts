@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { explain, FAILED, settings, UNREACHABLE, USAGE, UsageError, whole } from '../../bin/commands/failure.ts'
 import { parsePosition } from '../../bin/commands/records/position.ts'
-import { table } from '../../bin/commands/table.ts'
+import { explain, FAILED, settings, UNREACHABLE, USAGE, UsageError, whole } from '../../bin/commands/terminal/failure.ts'
+import { table } from '../../bin/commands/terminal/table.ts'
 
 describe('positions', () => {
   test.each([

@@ -1,6 +1,6 @@
 // The advice that follows an error message.
 import { expect, test } from 'vitest'
-import { explain } from '../../bin/commands/failure.ts'
+import { explain } from '../../bin/commands/terminal/failure.ts'
 import { KafkaError, UNKNOWN_TOPIC_OR_PARTITION } from '../../src/protocol/errors.ts'
 
 test.each([

@@ -1,9 +1,9 @@
 // Sentences, tables and help on a narrow terminal.
 import { expect, test } from 'vitest'
-import { COMMAND_GROUPS } from '../../bin/commands/help.ts'
-import { program } from '../../bin/commands/main.ts'
-import { table } from '../../bin/commands/table.ts'
-import { wrapped } from '../../bin/commands/wrap.ts'
+import { program } from '../../bin/commands/program.ts'
+import { COMMAND_GROUPS } from '../../bin/commands/terminal/help.ts'
+import { table } from '../../bin/commands/terminal/table.ts'
+import { wrapped } from '../../bin/commands/terminal/wrap.ts'
 
 const WORDS = 'one two three four five six seven eight nine ten'
 

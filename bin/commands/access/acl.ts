@@ -1,10 +1,10 @@
 // `ottla acl …`
 
 import type { Acl, AclFilter, NewAcl } from '../../../src/index.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { UsageError } from '../failure.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 import { OPERATIONS_OF, operationNamed } from './acl-words.ts'
 
 export interface AclOptions extends ClientOptions {

@@ -2,10 +2,10 @@
 
 import type { Admin } from '../../../src/index.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { UsageError } from '../failure.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 import { sizeOption } from '../typed/quantity.ts'
 
 export interface QuotaOptions extends ClientOptions {

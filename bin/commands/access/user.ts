@@ -1,9 +1,9 @@
 // `ottla user …`: users that are stored in the cluster. Those in the settings of brokers are not among them.
 
 import { visible } from '../../../src/util/quote.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 import { credentials } from '../typed/credentials.ts'
 
 export async function list(options: ClientOptions): Promise<void> {

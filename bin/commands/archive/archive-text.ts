@@ -3,7 +3,7 @@ import type { ArchivedTopic, ArchiveSummary, RepairResult, VerifyResult } from '
 import { sizeText } from '../../../src/limits/sizes.ts'
 import { visible } from '../../../src/util/quote.ts'
 import { counted, duration, some } from '../../../src/util/words.ts'
-import { table } from '../table.ts'
+import { table } from '../terminal/table.ts'
 
 const FAULTS_SHOWN = 20
 

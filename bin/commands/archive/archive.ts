@@ -3,8 +3,8 @@ import * as archives from '../../../src/index/archive/keeping.ts'
 import { sizeText } from '../../../src/limits/sizes.ts'
 import { visible } from '../../../src/util/quote.ts'
 import { counted } from '../../../src/util/words.ts'
-import { FAILED, UsageError } from '../failure.ts'
-import { pasted, print, printJson, remark, remarkInPlace } from '../output.ts'
+import { FAILED, UsageError } from '../terminal/failure.ts'
+import { pasted, print, printJson, remark, remarkInPlace } from '../terminal/output.ts'
 import { resultText, summaryText } from './archive-text.ts'
 
 export interface ArchiveFlags {

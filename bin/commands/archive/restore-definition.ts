@@ -1,5 +1,6 @@
 // Defines the command `ottla restore` and its options.
 import type { Command } from 'commander'
+import { client } from '../typed/options.ts'
 
 const EXAMPLES = `
 Examples:
@@ -9,8 +10,7 @@ Examples:
 
 The exit code is 4 if the store responds and has no backup at that address, and 1 if it does not respond.`
 
-/** @param client  adds the options of commands that talk to a broker */
-export function addRestore(ottla: Command, client: (command: Command) => Command): void {
+export function addRestore(ottla: Command): void {
   const restore = ottla
     .command('restore <archive>')
     .description(

@@ -3,8 +3,8 @@ import type { MissingOffsets, RestoredTopic, RestoreOptions, RestoreReport } fro
 import { sizeText } from '../../../src/limits/sizes.ts'
 import { visible } from '../../../src/util/quote.ts'
 import { counted, duration, some } from '../../../src/util/words.ts'
-import { pasted } from '../output.ts'
-import { table } from '../table.ts'
+import { pasted } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 
 const DAY_MS = 86_400_000
 

@@ -1,6 +1,7 @@
 // The definition of `ottla chaos run`. With a command it tests that program, and without one a cluster.
 import type { Command, Option } from 'commander'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { collect } from '../typed/options.ts'
 
 const OF_PROGRAMS = 'With a command, it tests that program:'
 const OF_CLUSTERS = 'Without a command, it tests the cluster:'
@@ -33,8 +34,6 @@ usage · 4 the program does not work without faults · 5 undecided
 Without a command, the exit code is 0 only if the check finds no anomaly and no
 node ended by itself. It is 5 if no fault was caused, or if no write was
 acknowledged after the last one.`
-
-const collect = (value: string, previous: readonly string[] = []) => [...previous, value]
 
 export function addChaos(ottla: Command): void {
   const chaos = ottla.command('chaos').description('Cause faults, and check what your program or a cluster makes of them.')

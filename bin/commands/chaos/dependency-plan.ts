@@ -11,8 +11,8 @@ import type { ProxyPlan } from '../../../src/products/chaos/dependencies/tcp/pro
 import { linesOf, type SampleLine } from '../../../src/products/chaos/program-run/traffic/sample.ts'
 import { isLoopback } from '../../../src/util/address.ts'
 
-import { UsageError, whole } from '../failure.ts'
-import { warn } from '../output.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
+import { warn } from '../terminal/output.ts'
 import { fromFile } from './given-file.ts'
 import { sqlFilesOf } from './sql-plan.ts'
 

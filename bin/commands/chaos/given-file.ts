@@ -1,7 +1,7 @@
 // Reads the files that the options of a chaos run name.
 import { readFileSync } from 'node:fs'
 import { decodeText } from '../../../src/util/saved-text.ts'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 const OF_CONTENT = ['SampleError', 'SqlFileError', 'TextError']
 const REASONS: Readonly<Record<string, string>> = { ENOENT: 'there is no such file', EISDIR: 'it is a folder' }

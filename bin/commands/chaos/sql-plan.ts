@@ -18,7 +18,7 @@ import {
 import { migrationsIn } from '../../../src/products/chaos/dependencies/postgres/sql-folder.ts'
 import { visible } from '../../../src/util/quote.ts'
 import { some } from '../../../src/util/words.ts'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 import { fromFile } from './given-file.ts'
 
 /** @throws UsageError */

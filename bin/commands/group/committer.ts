@@ -1,6 +1,6 @@
 // Warns before the offsets of a group are changed under a consumer that is no member of it.
 import type { KafkaOptions } from '../../../src/index.ts'
-import { warn } from '../output.ts'
+import { warn } from '../terminal/output.ts'
 
 /** @param partitions  those that are changed. Default: all */
 export async function warnOfCommitter(

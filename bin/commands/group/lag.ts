@@ -3,9 +3,9 @@
 import { lostText } from '../../../src/limits/disk-budget-text.ts'
 import type { LostRecords } from '../../../src/metrics/node-report.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 
 interface TopicLag {
   readonly groupId: string

@@ -1,7 +1,7 @@
 // `--allow-host`: names by which the HTTP servers of a command may be called.
 import { Option } from 'commander'
 import { whyNoHostName } from '../../../src/util/address.ts'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 export interface AllowHostOption {
   readonly allowHost?: readonly string[]

@@ -1,11 +1,9 @@
 // Defines the commands that serve HTTP.
-import type { Command, Option } from 'commander'
+import type { Command } from 'commander'
+import { client, logLevel } from '../typed/options.ts'
 import { allowHost } from './allowed-hosts.ts'
 
-/** Adds the options with which a command connects to brokers. */
-type AsClient = (command: Command) => Command
-
-export function addConsole(ottla: Command, client: AsClient): void {
+export function addConsole(ottla: Command): void {
   client(ottla.command('console'))
     .description('Show any Kafka cluster in a browser: what is wrong, why, and how to repair it. `ottla start` serves the same.')
     .option('-p, --port <n>', 'port for HTTP; 0 takes any free one', '8080')
@@ -15,7 +13,7 @@ export function addConsole(ottla: Command, client: AsClient): void {
     .option('--schema-registry <url>', 'decode records with the schemas of this registry (default: those in the topic _schemas)')
     .option('--read-only', 'refuse all changes')
     .addOption(allowHost('the pages'))
-    .action(async options => (await import('../console.ts')).webConsole(options))
+    .action(async options => (await import('./console.ts')).webConsole(options))
 }
 
 export function addLearn(ottla: Command): void {
@@ -28,7 +26,7 @@ export function addLearn(ottla: Command): void {
     .action(async options => (await import('./learn.ts')).learn(options))
 }
 
-export function addSchemaRegistry(ottla: Command, client: AsClient, logLevel: Option): void {
+export function addSchemaRegistry(ottla: Command): void {
   client(ottla.command('schema-registry'))
     .description(
       "Serve clients of Confluent's Schema Registry. The schemas are in the topic _schemas of any Kafka cluster. Ctrl-C stops it.",
@@ -36,6 +34,6 @@ export function addSchemaRegistry(ottla: Command, client: AsClient, logLevel: Op
     .option('-p, --port <n>', 'port for HTTP, 0 for any free port', '8081')
     .option('--host <address>', 'address to listen on; 0.0.0.0 accepts connections from other machines', '127.0.0.1')
     .addOption(allowHost('the registry'))
-    .addOption(logLevel)
-    .action(async options => (await import('../schema-registry.ts')).schemaRegistry(options))
+    .addOption(logLevel())
+    .action(async options => (await import('./schema-registry.ts')).schemaRegistry(options))
 }

@@ -1,9 +1,9 @@
 // `ottla learn`: runs three brokers, a producer and a group in memory, and shows them in a browser, until a signal ends the command.
 import { spawn } from 'node:child_process'
 import { startPlayground } from '../../../src/index/http/learn.ts'
-import { whole } from '../failure.ts'
-import { outliveOutput, print, printJson } from '../output.ts'
-import { signalled } from '../start/signals.ts'
+import { whole } from '../terminal/failure.ts'
+import { outliveOutput, print, printJson } from '../terminal/output.ts'
+import { signalled } from '../terminal/signals.ts'
 
 export interface LearnOptions {
   readonly port: string

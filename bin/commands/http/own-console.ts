@@ -4,7 +4,7 @@ import { LazyPort } from '../../../src/env/real/http/port.ts'
 import type { ConsoleListener } from '../../../src/index/http/console-listener.ts'
 import type { Logger } from '../../../src/index.ts'
 import { formatAddress, isLoopback, parseServiceAddress } from '../../../src/util/address.ts'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 import { isOnThisMachine } from '../typed/credentials.ts'
 import { allowedHostsIn } from './allowed-hosts.ts'
 
@@ -94,8 +94,8 @@ export function serveOwnConsole(port: LazyPort, cluster: OwnCluster, o: { readon
       o.logger.log('warn', 'the console cannot be loaded', { reason: error.message })
       throw error
     })
-    const { ownConnection } = await import('../start/own-connection.ts')
-    const { localClusterIn } = await import('./local-nodes.ts')
+    const { ownConnection } = await import('../connection/own-connection.ts')
+    const { localClusterIn } = await import('../../../src/products/local-cluster/local-nodes.ts')
     return openWebConsole({
       ...o,
       // Without the settings it has no login of its own.

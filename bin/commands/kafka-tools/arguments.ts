@@ -1,8 +1,6 @@
 // Parses the arguments of Kafka's tools: `--name value`, `--name=value`, and beginnings of names that fit one option only.
 // An option that a tool of Ottla does not have is refused by its name, never ignored.
-
-/** A usage error of a tool. It ends with exit code 1, as in Kafka. */
-export class ToolError extends Error {}
+import { ToolError } from '../terminal/failure.ts'
 
 /** The options of a tool: 'flag' has no value, 'value' has one, 'perhaps' may have one, 'values' may be given more than once. */
 export type Options = Readonly<Record<string, 'flag' | 'value' | 'perhaps' | 'values'>>

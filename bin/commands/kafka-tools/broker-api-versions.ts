@@ -2,10 +2,10 @@
 
 import { apiVersionsOf } from '../../../src/index/command-line/api-versions.ts'
 import { formatAddress } from '../../../src/util/address.ts'
-import { withAdmin } from '../connection.ts'
-import { print } from '../output.ts'
+import { withAdmin } from '../connection/connection.ts'
+import { clientProperties } from '../connection/properties.ts'
+import { print } from '../terminal/output.ts'
 import { Arguments } from './arguments.ts'
-import { clientProperties } from './properties.ts'
 
 const OPTIONS = { 'bootstrap-server': 'value', 'command-config': 'value' } as const
 

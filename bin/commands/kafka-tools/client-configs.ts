@@ -2,8 +2,8 @@
 // Differs from Kafka 4.3: one command may set both SCRAM mechanisms of a user, as it could with ZooKeeper.
 import type { Admin } from '../../../src/index.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { print } from '../output.ts'
-import { ToolError } from './arguments.ts'
+import { ToolError } from '../terminal/failure.ts'
+import { print } from '../terminal/output.ts'
 
 const KINDS = {
   users: { field: 'user', label: 'user-principal' },

@@ -1,11 +1,12 @@
 // `ottla kafka-configs`: shows and changes settings of topics, brokers, loggers and groups. client-configs.ts has users and clients.
 import type { Admin, ConfigEntry } from '../../../src/index.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { withAdmin } from '../connection.ts'
-import { print } from '../output.ts'
-import { Arguments, ToolError } from './arguments.ts'
+import { withAdmin } from '../connection/connection.ts'
+import { clientProperties, propertiesIn } from '../connection/properties.ts'
+import { ToolError } from '../terminal/failure.ts'
+import { print } from '../terminal/output.ts'
+import { Arguments } from './arguments.ts'
 import { alterClients, type Changes, CLIENT_TYPES, type ClientEntity, describeClients } from './client-configs.ts'
-import { clientProperties, propertiesIn } from './properties.ts'
 
 const OPTIONS = {
   'bootstrap-server': 'value',

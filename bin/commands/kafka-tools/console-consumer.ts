@@ -2,11 +2,12 @@
 // As with Kafka, a consumer without --group is the only member of a group of its own, so it waits for a topic that does not exist yet.
 import { randomInt } from 'node:crypto'
 import type { ConsumedRecord, Consumer } from '../../../src/index.ts'
-import { withKafka } from '../connection.ts'
-import { print, recordPart, warn } from '../output.ts'
-import { Arguments, ToolError } from './arguments.ts'
+import { withKafka } from '../connection/connection.ts'
+import { clientProperties, refuseOthers, unescaped } from '../connection/properties.ts'
+import { ToolError } from '../terminal/failure.ts'
+import { print, recordPart, warn } from '../terminal/output.ts'
+import { Arguments } from './arguments.ts'
 import { deserializer } from './deserializers.ts'
-import { clientProperties, refuseOthers, unescaped } from './properties.ts'
 
 const OPTIONS = {
   'bootstrap-server': 'value',

@@ -1,9 +1,10 @@
 // `ottla kafka-console-producer`: each line of standard input is a record.
 import type { ProducerRecord } from '../../../src/index.ts'
-import { withKafka } from '../connection.ts'
+import { withKafka } from '../connection/connection.ts'
+import { clientProperties, refuseOthers, unescaped } from '../connection/properties.ts'
 import { linesOf } from '../records/lines.ts'
-import { Arguments, ToolError } from './arguments.ts'
-import { clientProperties, refuseOthers, unescaped } from './properties.ts'
+import { ToolError } from '../terminal/failure.ts'
+import { Arguments } from './arguments.ts'
 
 const OPTIONS = {
   'bootstrap-server': 'value',

@@ -1,5 +1,5 @@
 // The deserializers that kafka-console-consumer knows by the names of Kafka's classes.
-import { ToolError } from './arguments.ts'
+import { ToolError } from '../terminal/failure.ts'
 
 type Read = (bytes: Uint8Array) => string | Uint8Array
 

@@ -1,8 +1,9 @@
 // `ottla kafka-get-offsets`: prints TOPIC:PARTITION:OFFSET for each partition.
-import { withAdmin } from '../connection.ts'
-import { print } from '../output.ts'
-import { Arguments, ToolError } from './arguments.ts'
-import { clientProperties } from './properties.ts'
+import { withAdmin } from '../connection/connection.ts'
+import { clientProperties } from '../connection/properties.ts'
+import { ToolError } from '../terminal/failure.ts'
+import { print } from '../terminal/output.ts'
+import { Arguments } from './arguments.ts'
 
 const OPTIONS = {
   'bootstrap-server': 'value',

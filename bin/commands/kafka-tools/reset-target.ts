@@ -1,6 +1,6 @@
 // The options of `ottla kafka-consumer-groups --reset-offsets` that say where the offsets go.
 import type { ResetTarget } from '../group/reset-offsets.ts'
-import { ToolError } from './arguments.ts'
+import { ToolError } from '../terminal/failure.ts'
 import type { GroupArguments } from './consumer-groups.ts'
 
 export const RESET_TARGETS = ['to-earliest', 'to-latest', 'to-current', 'to-offset', 'to-datetime', 'by-duration', 'shift-by'] as const

@@ -1,10 +1,11 @@
 // `ottla kafka-storage`: prints ids for new clusters, and gives an empty data directory the id of its cluster.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { newClusterId, prepareCluster } from '../../../src/index/cluster-directories.ts'
-import { print } from '../output.ts'
+import { newClusterId, prepareCluster } from '../../../src/products/local-cluster/cluster-directories.ts'
 import { givenSettings } from '../start/node-settings.ts'
-import { Arguments, ToolError } from './arguments.ts'
+import { ToolError } from '../terminal/failure.ts'
+import { print } from '../terminal/output.ts'
+import { Arguments } from './arguments.ts'
 
 const OPTIONS = {
   config: 'value',

@@ -3,9 +3,9 @@
 // They are commands of `ottla` and not of their own, so that an installation never replaces the tools of a real Kafka.
 
 import { VERSION } from '../../../src/env/version.ts'
-import { explain, UNREACHABLE, USAGE } from '../failure.ts'
-import { print, warn } from '../output.ts'
-import { HelpWanted, ToolError } from './arguments.ts'
+import { explain, ToolError, UNREACHABLE, USAGE } from '../terminal/failure.ts'
+import { print, warn } from '../terminal/output.ts'
+import { HelpWanted } from './arguments.ts'
 
 interface Tool {
   readonly load: () => Promise<(args: readonly string[]) => Promise<void>>

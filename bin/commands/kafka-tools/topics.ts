@@ -1,10 +1,11 @@
 // `ottla kafka-topics`
 import type { Admin, PartitionDescription, TopicDescription } from '../../../src/index.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { withAdmin } from '../connection.ts'
-import { print } from '../output.ts'
-import { Arguments, ToolError } from './arguments.ts'
-import { clientProperties } from './properties.ts'
+import { withAdmin } from '../connection/connection.ts'
+import { clientProperties } from '../connection/properties.ts'
+import { ToolError } from '../terminal/failure.ts'
+import { print } from '../terminal/output.ts'
+import { Arguments } from './arguments.ts'
 
 const OPTIONS = {
   'bootstrap-server': 'value',

@@ -5,8 +5,8 @@ import type { Admin, OngoingReassignment, Reassignment } from '../../../src/inde
 import { askWhere, beginAll, nameOf, targetOf } from '../../../src/products/operations/moves/moves.ts'
 import type { Located, Relocation } from '../../../src/products/operations/moves/relocation.ts'
 import { counted } from '../../../src/util/words.ts'
-import { print, printJson, remark } from '../output.ts'
-import { table } from '../table.ts'
+import { print, printJson, remark } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 import { freeAgain, slowDown } from './throttle.ts'
 
 const POLL_MS = 500

@@ -5,7 +5,7 @@ import { nearestName } from '../../../src/index/settings.ts'
 import { nameOf } from '../../../src/products/operations/moves/moves.ts'
 import type { Located, Relocation } from '../../../src/products/operations/moves/relocation.ts'
 import { decodeText, TextError } from '../../../src/util/saved-text.ts'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 const EXPECTED = '{"version": 1, "partitions": [{"topic": "orders", "partition": 0, "replicas": [1, 2, 3]}]}'
 const SHOWN_MISTAKES = 10

@@ -1,8 +1,8 @@
 // Defines the commands `ottla quorum …` and their options.
 import { type Command, Option } from 'commander'
+import { client } from '../typed/options.ts'
 
-/** @param client  adds the options of commands that talk to a broker */
-export function addQuorum(ottla: Command, client: (command: Command) => Command): void {
+export function addQuorum(ottla: Command): void {
   const quorum = ottla.command('quorum').description('Show and change the nodes that vote on the metadata.')
   client(quorum.command('describe'))
     .description('Show the leader, the voters and the followers of the metadata log, and how far behind each of them is.')

@@ -1,9 +1,9 @@
 // `ottla quorum add` and `ottla quorum remove`: change the voters of the metadata quorum.
 // The leader refuses changes that would leave it without a majority.
 import type { Admin, QuorumDescription } from '../../../src/index.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { whole } from '../failure.ts'
-import { print, printJson } from '../output.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { whole } from '../terminal/failure.ts'
+import { print, printJson } from '../terminal/output.ts'
 
 export interface ChangeOptions extends ClientOptions {
   readonly execute?: true

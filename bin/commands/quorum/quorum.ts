@@ -2,9 +2,9 @@
 
 import type { QuorumReplica } from '../../../src/index.ts'
 import { counted, duration } from '../../../src/util/words.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 
 /** Time limit for an answer. The broker that answers may first have to find the leader. */
 const ANSWER_TIMEOUT_MS = 5000

@@ -1,10 +1,10 @@
 // `ottla quorum recover`: makes a stopped node the only voter of its cluster.
 
 import { type Recovered, recoverDirectory } from '../../../src/index/command-line/recover-quorum.ts'
+import { nodeDirectory, readClusterFile } from '../../../src/products/local-cluster/cluster-file.ts'
 import { counted } from '../../../src/util/words.ts'
-import { UsageError, whole } from '../failure.ts'
-import { nodeDirectory, readClusterFile } from '../local/cluster-file.ts'
-import { print, printJson } from '../output.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
+import { print, printJson } from '../terminal/output.ts'
 
 export interface RecoverOptions {
   readonly data: string

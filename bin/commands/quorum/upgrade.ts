@@ -2,9 +2,9 @@
 // The controller refuses a feature that some node does not support.
 
 import type { Admin } from '../../../src/index.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 
 export interface UpgradeOptions extends ClientOptions {
   readonly execute?: true

@@ -1,8 +1,8 @@
 // `ottla consume -g`: prints the records of topics as a member of a consumer group.
 import type { Admin, Consumer, IsolationLevel } from '../../../src/index.ts'
-import { withKafka } from '../connection.ts'
-import { UsageError, whole } from '../failure.ts'
-import { outliveReader, readerHasGone, remark } from '../output.ts'
+import { withKafka } from '../connection/connection.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
+import { outliveReader, readerHasGone, remark } from '../terminal/output.ts'
 import type { ConsumeOptions } from './consume.ts'
 import { type Format, printAll } from './record-lines.ts'
 import { findTopics } from './topic-choice.ts'

@@ -1,7 +1,7 @@
 // `ottla consume`: prints the records of topics.
 import type { Admin, Consumer } from '../../../src/index.ts'
-import { withKafka } from '../connection.ts'
-import { UsageError, whole } from '../failure.ts'
+import { withKafka } from '../connection/connection.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
 import { durationOption } from '../typed/quantity.ts'
 import { consumeInGroup } from './consume-group.ts'
 import { parsePosition, type WrittenOffset } from './position.ts'

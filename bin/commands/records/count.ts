@@ -1,8 +1,8 @@
 // `ottla topic count`: counts records by their offsets, without reading them.
 
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 import { findTopics, parseTopics } from './topic-choice.ts'
 
 /** @param texts  names or patterns; empty for all topics that are not internal */

@@ -1,10 +1,10 @@
 // `ottla topic delete-records`: deletes the oldest records of partitions.
 
 import type { Admin } from '../../../src/index.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
-import { type ChosenPartitions, findPartitions, parseTopicPartitions } from '../topic-partitions.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
+import { type ChosenPartitions, findPartitions, parseTopicPartitions } from '../typed/topic-partitions.ts'
 import { parsePosition, type WrittenOffset } from './position.ts'
 
 export interface DeleteRecordsOptions extends ClientOptions {

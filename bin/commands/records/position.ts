@@ -1,6 +1,6 @@
 // Parses a position in a partition: `consume -o`, `topic delete-records --before`, `group reset-offsets --to-datetime`.
 import { positionOf, type WrittenOffset } from '../../../src/products/operations/written-time.ts'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 import { asUsage } from '../typed/quantity.ts'
 
 export type { WrittenOffset }

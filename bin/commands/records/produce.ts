@@ -1,8 +1,8 @@
 // `ottla produce`: sends the records of standard input or a file to a topic.
 import type { DeliveredRecord, Producer, ProducerRecord } from '../../../src/index.ts'
-import { withKafka } from '../connection.ts'
-import { whole } from '../failure.ts'
-import { printJson, remark, remarkInPlace, warn } from '../output.ts'
+import { withKafka } from '../connection/connection.ts'
+import { whole } from '../terminal/failure.ts'
+import { printJson, remark, remarkInPlace, warn } from '../terminal/output.ts'
 import { checkedInput, type InputFormat, type InputOptions, inputFormat, openFile, recordsOf } from './record-input.ts'
 import { encoding, type SchemaOptions } from './with-schemas.ts'
 

@@ -1,8 +1,8 @@
 // Formats consumed records for output: as JSON, as plain keys and values, or by a template.
 import type { ConsumedRecord } from '../../../src/index.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { UsageError } from '../failure.ts'
-import { print, recordPart } from '../output.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { print, recordPart } from '../terminal/output.ts'
 import { toJsonBytes } from './json-record.ts'
 import { separatorBytes } from './separator.ts'
 import { templateOf } from './template.ts'

@@ -1,7 +1,7 @@
 // `ottla consume -f`: formats records by a template with the tokens of kcat.
 import type { ConsumedRecord } from '../../../src/index.ts'
-import { UsageError } from '../failure.ts'
-import { recordPart } from '../output.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { recordPart } from '../terminal/output.ts'
 import { separatorBytes } from './separator.ts'
 
 type Token = (record: ConsumedRecord) => Uint8Array | string

@@ -1,6 +1,6 @@
 // The topics that `ottla consume` reads: names, and patterns such as `orders-*`.
 import type { Admin } from '../../../src/index.ts'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 /**
  * Parses the arguments for topics. `orders-*` matches names from start to end. `^orders` is a regular expression, as in kcat.

@@ -1,9 +1,9 @@
 // `consume --decode` and `produce --encode`: keys and values that have a schema, as JSON.
 import type { Part, RecordCodec } from '../../../src/index/command-line/schemas.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { type ClientOptions, withKafka } from '../connection.ts'
-import { UsageError } from '../failure.ts'
-import { warn } from '../output.ts'
+import { type ClientOptions, withKafka } from '../connection/connection.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { warn } from '../terminal/output.ts'
 import { registryUrl } from '../typed/registry-url.ts'
 import type { InputFormat } from './record-input.ts'
 import type { Format, PrintedRecord } from './record-lines.ts'

@@ -1,17 +1,15 @@
 // Defines the commands that explain and repair what has gone wrong with consumers.
 import type { Command } from 'commander'
+import { client } from '../typed/options.ts'
 
-/** Adds the options with which a command connects to brokers. */
-type AsClient = (command: Command) => Command
-
-export function addWhy(ottla: Command, client: AsClient): void {
+export function addWhy(ottla: Command): void {
   client(ottla.command('why <group>'))
     .description('Say why a group is stalled, and how to fix it. Changes nothing.')
     .option('--watch <time>', 'if one poll does not tell, watch the group for at most this time', '12s')
     .action(async (id, options) => (await import('./why.ts')).why(id, options))
 }
 
-export function addRedrive(ottla: Command, client: AsClient): void {
+export function addRedrive(ottla: Command): void {
   client(ottla.command('redrive <topic>'))
     .description('Send the records of a dead letter topic back to where they came from, each once. Only shows them without --execute.')
     .option('--error <name>', 'only records that failed with this error, as the table shows it')

@@ -9,11 +9,11 @@ import {
   withClient,
 } from '../../../src/index/command-line/consumers.ts'
 import { counted, duration, verb } from '../../../src/util/words.ts'
-import { type ClientOptions, withKafka } from '../connection.ts'
-import { UsageError, whole } from '../failure.ts'
-import { outliveReader, print, printJson, remark, remarkInPlace } from '../output.ts'
-import { signalled } from '../start/signals.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withKafka } from '../connection/connection.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
+import { outliveReader, print, printJson, remark, remarkInPlace } from '../terminal/output.ts'
+import { signalled } from '../terminal/signals.ts'
+import { table } from '../terminal/table.ts'
 
 export interface RedriveOptions extends ClientOptions {
   readonly error?: string

@@ -1,8 +1,8 @@
 // `ottla why`: says why a group stands still. The first sentence names the cause.
 import { type Cause, explainGroup, nearestName, type Repair, withClient } from '../../../src/index/command-line/consumers.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { type ClientOptions, withKafka } from '../connection.ts'
-import { pasted, print, printJson, remark } from '../output.ts'
+import { type ClientOptions, withKafka } from '../connection/connection.ts'
+import { pasted, print, printJson, remark } from '../terminal/output.ts'
 import { durationOption } from '../typed/quantity.ts'
 
 export async function why(groupId: string, options: ClientOptions & { readonly watch: string }): Promise<void> {

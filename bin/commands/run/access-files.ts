@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clientProperties } from '../../../src/products/testing/fixtures/client-access.ts'
 import type { TestBed } from '../../../src/products/testing/fixtures/test-bed.ts'
-import { warn } from '../output.ts'
+import { warn } from '../terminal/output.ts'
 
 export interface AccessFiles {
   /** The path of each file, by the name of its variable. */

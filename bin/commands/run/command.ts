@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { constants } from 'node:os'
-import { warn } from '../output.ts'
+import { warn } from '../terminal/output.ts'
 import { cannotRun } from './given-command.ts'
 import { programOf } from './program.ts'
 

@@ -1,5 +1,7 @@
 // The definition of `ottla run`. It has the options of `ottla start`.
 import type { Command } from 'commander'
+import { startOptions } from '../start/definition.ts'
+import { collect, logLevel } from '../typed/options.ts'
 
 /** Options of `start` that `run` refuses or does not need. */
 const HIDDEN = /^--(data|memory|controller-quorum-voters|join|roles|internal-port|cluster-secret-file|http)$/
@@ -18,8 +20,8 @@ const MEANINGS: Readonly<Record<string, string>> = {
   '--json': 'print the log lines as JSON',
 }
 
-/** @param command  has the options of `start` */
-export function addRun(command: Command): void {
+export function addRun(ottla: Command): void {
+  const command = startOptions(ottla.command('run')).addOption(logLevel().default('error'))
   for (const option of command.options) {
     option.hideHelp(HIDDEN.test(option.long!))
     option.description = MEANINGS[option.long!] ?? option.description
@@ -28,12 +30,7 @@ export function addRun(command: Command): void {
     .description('Run a command, such as your tests, with a cluster in memory that ends when the command does.')
     .usage('[options] -- <command...>')
     .argument('[command...]')
-    .option(
-      '--env <name>',
-      'also put the addresses of the brokers into this variable; repeatable',
-      (name, names) => [...names, name],
-      [] as string[],
-    )
+    .option('--env <name>', 'also put the addresses of the brokers into this variable; repeatable', collect, [])
     .option('--share', "Ottla's fixtures inside the command use this cluster, and remove only the topics that they have created")
     .addHelpText(
       'after',

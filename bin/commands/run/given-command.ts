@@ -1,5 +1,5 @@
 // Checks the command that a user has given after `--`, for `ottla run` and `ottla chaos run`.
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 /**
  * @param o.ottla  the words before the options

@@ -2,9 +2,9 @@
 
 import { type EnclosingRun, RUN_VARIABLE } from '../../../src/products/testing/fixtures/enclosing-run.ts'
 import { variablesFor } from '../../../src/products/testing/variables.ts'
-import { outliveOutput, warn } from '../output.ts'
-import type { StartOptions } from '../start/start.ts'
+import type { StartOptions } from '../start/options.ts'
 import { openTestCluster, readyObject } from '../start/test-cluster.ts'
+import { outliveOutput, warn } from '../terminal/output.ts'
 import { writeAccessFiles } from './access-files.ts'
 import { endAs, runCommand } from './command.ts'
 import { inheritedDescriptors } from './descriptors.ts'

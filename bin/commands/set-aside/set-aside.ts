@@ -5,10 +5,10 @@ import { join, resolve } from 'node:path'
 import { countIntact, listSetAside, readIntact, realDisk, type SetAsideEntry } from '../../../src/index/command-line/set-aside.ts'
 import { sizeText } from '../../../src/limits/sizes.ts'
 import { counted } from '../../../src/util/words.ts'
-import { UsageError } from '../failure.ts'
-import { print, printJson, warn } from '../output.ts'
 import { formatOf, printAll } from '../records/record-lines.ts'
-import { table } from '../table.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { print, printJson, warn } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 
 export interface SetAsideOptions {
   readonly data: string

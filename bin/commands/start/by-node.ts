@@ -1,5 +1,5 @@
 // Settings for single nodes of a cluster: `-X 2:key=value`.
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 /** Splits the values of -X into those for all nodes, and those with a node id before a colon. */
 export function splitByNode(texts: readonly string[], nodeCount: number, firstId = 1): { all: string[]; byNode: Map<number, string[]> } {

@@ -1,10 +1,10 @@
 // `ottla start --schema-registry`: a schema registry beside the brokers that this process starts.
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
-import { UsageError } from '../failure.ts'
+import { type OwnBrokers, ownConnection } from '../connection/own-connection.ts'
 import { allowedHostsIn } from '../http/allowed-hosts.ts'
-import { addressOf, serveRegistry } from '../schema-registry.ts'
-import { type OwnBrokers, ownConnection } from './own-connection.ts'
-import type { StartOptions } from './start.ts'
+import { addressOf, serveRegistry } from '../http/schema-registry.ts'
+import { UsageError } from '../terminal/failure.ts'
+import type { StartOptions } from './options.ts'
 
 /** Throws a UsageError before anything starts. */
 export function checkRegistryOption({ schemaRegistry }: StartOptions): void {

@@ -1,6 +1,6 @@
 // Converts the options for one node of a cluster on several machines to Kafka's settings.
 import { formatAddress } from '../../../src/util/address.ts'
-import { UsageError, whole } from '../failure.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
 
 export interface PlaceOptions {
   readonly port?: string

@@ -1,18 +1,24 @@
-// `ottla start -n 3`: runs a cluster on this machine. This process is the parent: it gives each node its settings,
-// starts it in its own process, passes its log on, and carries out the requests of `ottla node …`, until a signal ends it.
-// If a node dies, this is reported and the other nodes continue.
-
+// `ottla start -n 3`: turns the options into the settings of each node, and runs the cluster until a signal ends it.
+// This process is the parent of the nodes; src/products/local-cluster supervises them.
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { LazyPort } from '../../../src/env/real/http/port.ts'
 import { writeToStderr } from '../../../src/env/real/own-output.ts'
 import type { RunningSchemaRegistry } from '../../../src/index.ts'
 import { parsePartOfDisk } from '../../../src/limits/sizes.ts'
-import { formatAddress, isLoopback, parseServiceAddress } from '../../../src/util/address.ts'
-import { counted } from '../../../src/util/words.ts'
-import { UsageError, whole } from '../failure.ts'
+import { nodeDirectory, openDirectory } from '../../../src/products/local-cluster/cluster-file.ts'
+import { serveControl } from '../../../src/products/local-cluster/control.ts'
+import { form, HOST, monitoredAt, OWN_KEYS, placeOf, secretIn } from '../../../src/products/local-cluster/formation.ts'
+import { LocalCluster } from '../../../src/products/local-cluster/local-cluster.ts'
+import type { MemberConsole, MemberSettings } from '../../../src/products/local-cluster/messages.ts'
+import { choosePorts, type NodePorts } from '../../../src/products/local-cluster/ports.ts'
+import { refuseRunning } from '../../../src/products/local-cluster/previous-run.ts'
+import { started } from '../../../src/products/local-cluster/readiness.ts'
+import { isLoopback, parseServiceAddress } from '../../../src/util/address.ts'
+import { authorityFile, trustText } from '../connection/local-tls.ts'
+import { type OwnBrokers, ownConnection } from '../connection/own-connection.ts'
 import {
   consoleField,
   consoleText,
@@ -23,53 +29,18 @@ import {
   serveOwnConsole,
   USUAL_ADDRESS,
 } from '../http/own-console.ts'
-import {
-  type ClusterFile,
-  clearUnformed,
-  type NodeEntry,
-  nodeDirectory,
-  openDirectory,
-  secretFile,
-  writeClusterFile,
-  writeSecret,
-} from '../local/cluster-file.ts'
-import { askParent, serveControl } from '../local/control.ts'
-import { LocalCluster, majorityOf } from '../local/local-cluster.ts'
-import { authorityFile } from '../local/local-tls.ts'
-import type { MemberConsole, MemberSettings } from '../local/messages.ts'
-import { choosePorts, type NodePorts } from '../local/ports.ts'
-import { outliveReader, print, printJson, remark, warn } from '../output.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
+import { endLogger, loggerTo } from '../terminal/logger.ts'
+import { outliveReader, print, printJson, remark, warn } from '../terminal/output.ts'
+import { signalled } from '../terminal/signals.ts'
 import { settingsWithUnits } from '../typed/quantity.ts'
 import { splitByNode } from './by-node.ts'
 import { dataDirectory, givenSettings, type NamedArchive, namedArchive, withEnvironment } from './node-settings.ts'
-import { type OwnBrokers, ownConnection } from './own-connection.ts'
+import type { StartOptions } from './options.ts'
 import { checkRegistryOption, registryField, registryText, startOwnRegistry } from './own-registry.ts'
 import { LISTENER_KEYS } from './place.ts'
-import { signalled } from './signals.ts'
-import { endLogger, loggerTo, type StartOptions, trustText } from './start.ts'
 
-const HOST = '127.0.0.1'
 const DEFAULT_PORT = 9092
-const LEFT_OVER_TIMEOUT_MS = 5000
-/** After this time, a message says which nodes are not ready. */
-const SLOW_START_MS = 10_000
-
-/** Settings that the parent chooses for each node. */
-const OWN_KEYS = [
-  'node.id',
-  'broker.id',
-  'listeners',
-  'advertised.listeners',
-  'controller.listener.names',
-  'controller.quorum.voters',
-  'controller.quorum.bootstrap.servers',
-  'internal.host',
-  'internal.port',
-  'process.roles',
-  'cluster.id',
-  'cluster.secret',
-  'cluster.secret.file',
-]
 
 /** @param forked  processes that can become nodes; missing ones are forked here */
 export async function startCluster(typed: StartOptions, brokerCount: number, forked: readonly ChildProcess[]): Promise<void> {
@@ -103,7 +74,7 @@ export async function startCluster(typed: StartOptions, brokerCount: number, for
   let registry: RunningSchemaRegistry | undefined
   let consolePort: LazyPort | undefined
   try {
-    const { newClusterId } = await import('../../../src/index/cluster-directories.ts')
+    const { newClusterId } = await import('../../../src/products/local-cluster/cluster-directories.ts')
     const { knownSettings } = await import('../../../src/index/settings.ts')
     const known = (config: Readonly<Record<string, string>>) => {
       try {
@@ -141,7 +112,9 @@ export async function startCluster(typed: StartOptions, brokerCount: number, for
     else secretIn(directory)
     cluster.plan({ clusterId, ports, running, settingsOf }, true)
     const wasFormed = found?.formed === true
-    if (!(await started(cluster, { mayLack: wasFormed, signal }))) return
+    const onSlow = (waiting: readonly number[]) =>
+      remark(`ottla: node ${waiting.join(', ')} is not ready yet; --log-level info shows what it does.\n`)
+    if (!(await started(cluster, { mayLack: wasFormed, signal, onSlow }))) return
     const brokers = brokersOf(cluster, { directory, isEncrypted: options.tls === true, config: given.config })
     if (given.createTopics !== undefined) await createTopicsIn(brokers, given.createTopics, given.remark)
     registry = await startOwnRegistry(options, brokers)
@@ -182,127 +155,6 @@ function refuseOverbooking(budget: string | undefined, nodeCount: number): void 
   throw new UsageError(
     `--max-disk ${budget} counts for each of the ${nodeCount} nodes, and they share one disk: give at most ${Math.floor(100 / nodeCount)}%`,
   )
-}
-
-async function refuseRunning(directory: string, found: ClusterFile | undefined): Promise<void> {
-  if (found?.running === undefined) return
-  if ((await askParent(found.running, { action: 'list', nodes: [] })) !== undefined)
-    throw new Error(
-      `the cluster in ${directory} is already running (pid ${found.running.pid}).\nTo see its nodes: ottla node list --data ${directory}. Or start another: ottla start -n … --data DIR --port N`,
-    )
-  // The parent was killed. Its nodes then end by themselves, unless they are paused.
-  const deadline = Date.now() + LEFT_OVER_TIMEOUT_MS
-  for (let left = leftOver(found); left.length > 0; left = leftOver(found)) {
-    if (Date.now() > deadline) {
-      const pids = left.map(({ pid }) => pid).join(' ')
-      throw new Error(
-        `${counted(left.length, 'node')} of the previous run did not end (pid ${pids}); perhaps paused. To end them: kill -9 ${pids}`,
-      )
-    }
-    await new Promise(resolve => setTimeout(resolve, 20))
-  }
-}
-
-/**
- * Returns nodes that still run although their parent has ended.
- * Without /proc none are found; the start then fails because a port or data directory is in use.
- */
-function leftOver(file: ClusterFile): readonly NodeEntry[] {
-  return file.nodes.filter(({ id, pid }) => {
-    if (pid === undefined) return false
-    try {
-      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`\0--member\0${id}\0`)
-    } catch {
-      return false
-    }
-  })
-}
-
-interface Membership {
-  readonly clusterId: string
-  readonly ports: readonly NodePorts[]
-  /** The only voter, which is no broker. Undefined: each node is both. */
-  readonly controller: number | undefined
-}
-
-/** Writes ids, voters and the secret to disk before any node starts. */
-async function form(
-  directory: string,
-  { clusterId, ports, controller, before }: Membership & { before: ClusterFile | undefined },
-): Promise<void> {
-  if (before !== undefined) clearUnformed(directory, before)
-  const nodes = ports.map((each, i) => ({ id: i + 1, ...each, state: 'starting' as const }))
-  writeClusterFile(directory, { format: 1, clusterId, formed: false, nodes })
-  const secret = secretIn(directory)
-  const { prepareCluster } = await import('../../../src/index/cluster-directories.ts')
-  const planned = nodes.map(({ id, internalPort }) => ({
-    nodeId: id,
-    host: HOST,
-    port: internalPort,
-    directory: nodeDirectory(directory, id),
-    isVoter: controller === undefined || id === controller,
-  }))
-  await prepareCluster(planned, { clusterId, secret })
-}
-
-/** Returns the cluster's secret. If the directory has none, it gets a new one. */
-function secretIn(directory: string): string {
-  if (!existsSync(secretFile(directory))) writeSecret(directory, randomBytes(32).toString('base64url'))
-  return readFileSync(secretFile(directory), 'utf8').trim()
-}
-
-/** The address of node `id` for monitors: node 1 has the given port, and each other node the next one. */
-function monitoredAt(http: string | undefined, id: number): Record<string, string> {
-  const address = http === undefined ? undefined : parseServiceAddress(http)
-  if (address === undefined) return {}
-  return { 'http.listener': formatAddress({ ...address, port: address.port === 0 ? 0 : address.port + id - 1 }) }
-}
-
-function placeOf(id: number, { clusterId, directory, ports, controller }: Membership & { directory: string }): Record<string, string> {
-  const addresses = ports.map(({ internalPort }, i) => `${i + 1}@${HOST}:${internalPort}`)
-  return {
-    'node.id': String(id),
-    'cluster.id': clusterId,
-    'cluster.secret.file': secretFile(directory),
-    'controller.quorum.voters': controller === undefined ? addresses.join() : addresses[controller - 1]!,
-    ...(controller !== undefined && { 'process.roles': id === controller ? 'controller' : 'broker' }),
-    'internal.port': String(ports[id - 1]!.internalPort),
-  }
-}
-
-/**
- * Waits until the nodes serve.
- * @param o.mayLack  true: a majority of the nodes is enough
- * @returns false if a signal came first
- * @throws Error that says how the missing nodes ended
- */
-async function started(cluster: LocalCluster, o: { mayLack: boolean; signal: Promise<void> }): Promise<boolean> {
-  let interrupted = false
-  let missing: readonly number[] = []
-  const late = setTimeout(() => {
-    const waiting = cluster.members.filter(({ state }) => state === 'starting').map(({ id }) => id)
-    remark(`ottla: node ${waiting.join(', ')} is not ready yet; --log-level info shows what it does.\n`)
-  }, SLOW_START_MS)
-  const enough = (): boolean => cluster.members.length - missing.length >= majorityOf(cluster.members.length)
-  const hopeless = new Promise<void>(resolve => {
-    for (const { id, gone } of cluster.members) {
-      void gone.then(() => {
-        missing = [...missing, id]
-        if (!o.mayLack || !enough()) resolve()
-      })
-    }
-  })
-  const interruption = o.signal.then(() => {
-    interrupted = true
-  })
-  await Promise.race([cluster.start(), hopeless, interruption])
-  clearTimeout(late)
-  if (interrupted) return false
-  if (missing.length === 0 || (o.mayLack && enough())) return true
-  const codes = cluster.members.flatMap(({ exitCode }) => (exitCode === undefined || exitCode === 0 ? [] : [exitCode]))
-  const failed = cluster.members.filter(({ ended }) => ended !== undefined)
-  const what = failed.map(({ id, ended }) => `node ${id} ended ${ended}`).join(', ')
-  throw Object.assign(new Error(`the cluster did not start: ${what}. See its output above.`), { exitCode: codes[0] })
 }
 
 interface BrokersPlace {

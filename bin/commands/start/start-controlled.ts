@@ -1,12 +1,13 @@
 // `ottla start --control`, `--for-tests`, and `--memory` with -n: runs a cluster for tests in this process until a signal ends it.
 
 import { sharedCluster } from '../../../src/products/testing/fixtures/enclosing-run.ts'
-import { whole } from '../failure.ts'
 import { consoleText } from '../http/own-console.ts'
-import { print, printJson } from '../output.ts'
+import { whole } from '../terminal/failure.ts'
+import { endLogger } from '../terminal/logger.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { signalled } from '../terminal/signals.ts'
+import { MOST_NODES, type StartOptions } from './options.ts'
 import { registryText } from './own-registry.ts'
-import { signalled } from './signals.ts'
-import { endLogger, MOST_NODES, type StartOptions } from './start.ts'
 import { openContainer, openTestCluster, readyObject, type TestCluster } from './test-cluster.ts'
 
 export async function startControlled(options: StartOptions): Promise<void> {

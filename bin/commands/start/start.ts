@@ -6,12 +6,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { writeToStderr } from '../../../src/env/real/own-output.ts'
 import { preloadNode, stayLean } from '../../../src/index/node-process.ts'
-import type { Logger, LogLevel, RunningNode, StartNodeOptions } from '../../../src/index.ts'
+import type { RunningNode, StartNodeOptions } from '../../../src/index.ts'
 import type { BreakableDoors } from '../../../src/products/chaos/cluster-run/breakable.ts'
+import { refuseCluster } from '../../../src/products/local-cluster/cluster-file.ts'
+import { joinParent } from '../../../src/products/local-cluster/member.ts'
 import { formatAddress } from '../../../src/util/address.ts'
-import { UsageError, whole } from '../failure.ts'
+import { trustText } from '../connection/local-tls.ts'
 import {
-  type ConsoleOption,
   consoleField,
   consoleText,
   givenAddress,
@@ -22,60 +23,13 @@ import {
   serveOwnConsole,
   USUAL_ADDRESS,
 } from '../http/own-console.ts'
-import { refuseCluster } from '../local/cluster-file.ts'
-import { joinParent } from '../local/member.ts'
-import { outliveOutput, print, printJson } from '../output.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
+import { endLogger, loggerTo } from '../terminal/logger.ts'
+import { outliveOutput, print, printJson } from '../terminal/output.ts'
+import { signalled } from '../terminal/signals.ts'
 import { dataDirectory, type GivenSettings, givenSettings, namedArchive, withEnvironment } from './node-settings.ts'
-import { LISTENER_KEYS, type PlaceOptions, placeOf } from './place.ts'
-import { signalled } from './signals.ts'
-
-export interface StartOptions extends PlaceOptions, ConsoleOption {
-  readonly data?: string
-  readonly memory?: true
-  readonly maxDisk?: string
-  readonly whenFull?: string
-  readonly timing?: string
-  readonly archive?: string
-  readonly archiveKeyFile?: string
-  readonly tls?: true
-  /** Port, or host and port, of the control API for tests. */
-  readonly control?: string
-  /** Set by the packages for test runners: see `startForTests`. */
-  readonly forTests?: true
-  /** With `forTests`: stands in for a container with this port for clients. OTTLA_TEST_CONTAINER has its variables as JSON. */
-  readonly container?: string
-  /** For `ottla run`: the fixtures inside the command use this cluster. */
-  readonly share?: true
-  /** With `control`: topics to create, each as NAME:PARTITIONS:REPLICAS. */
-  readonly topic?: readonly string[]
-  /** With `control`: file of a snapshot. */
-  readonly from?: string
-  /** Port, or host and port, of a schema registry. */
-  readonly schemaRegistry?: string
-  readonly nodes?: string
-  /** Id of the node, if `start -n` forked this process. */
-  readonly member?: string
-  /**
-   * With -n, for `ottla chaos run`: supports network and disk faults. The cluster ends with that process and its data is deleted.
-   * `with-controller`: one more node is the only controller.
-   */
-  readonly breakable?: true | 'with-controller'
-  readonly config?: string
-  readonly set: readonly string[]
-  /** Each as NAME:SECRET. */
-  readonly user?: readonly string[]
-  /** Port, or host and port, for monitors. */
-  readonly http?: string
-  /** Public names by which the HTTP servers may be called. */
-  readonly allowHost?: readonly string[]
-  readonly logLevel: LogLevel
-  readonly json?: true
-  /** Set by the entry point of Ottla's image: the default data directory. The node then listens on all interfaces by default. */
-  readonly inImage?: string
-}
-
-/** Largest number for `-n`. More nodes are of no use on one machine. */
-export const MOST_NODES = 9
+import { MOST_NODES, type StartOptions } from './options.ts'
+import { LISTENER_KEYS, placeOf } from './place.ts'
 
 /** @param forked  processes that can become the nodes of a cluster */
 export async function start(typed: StartOptions, forked: readonly ChildProcess[] = []): Promise<void> {
@@ -190,12 +144,6 @@ function temporaryFile(name: string, text: string): string {
   return join(folder, name)
 }
 
-/** @param o.hasUsers  clients have to log in */
-export function trustText(caFile: string, o: { readonly bootstrap: string; readonly hasUsers: boolean }): string {
-  const login = o.hasUsers ? ' --user NAME:SECRET' : ''
-  return `Clients connect with TLS and trust the authority in ${caFile}: ottla topic list -b ${o.bootstrap.split(',')[0]} --tls-ca ${caFile}${login}\n`
-}
-
 function readyObject({ bootstrapServers: bootstrap, nodeId: id, port, internalListener, http }: RunningNode) {
   const internal = internalListener === null ? {} : { internalPort: internalListener.port }
   return { event: 'ready', bootstrap, nodes: [{ id, pid: process.pid, port, ...internal, ...(http === undefined ? {} : { http }) }] }
@@ -214,7 +162,9 @@ async function startMember(): Promise<void> {
   await preloadNode()
   const settings = await parent.settings
   const { directory, port, tls, config, logLevel, json } = settings
-  const doors = settings.breakable ? (await import('../local/breakable.ts')).hearFaults(settings.breakable) : undefined
+  const doors = settings.breakable
+    ? (await import('../../../src/products/local-cluster/breakable.ts')).hearFaults(settings.breakable)
+    : undefined
   const logger = loggerTo(writeToStderr, logLevel, json)
   await runNode({
     start: { dataDirectory: directory, port, tls, config, logger },
@@ -272,35 +222,4 @@ async function runNode({ start: options, doors, ready, end }: Run): Promise<void
 /** Returns the default port. It is also used in memory mode, so that client commands find the node by their default. */
 function defaultPort(config: Readonly<Record<string, string>>): number | undefined {
   return config['listeners'] === undefined ? 9092 : undefined
-}
-
-/** The logger for the end of the process. Its lines are shown at the default level too, because an operator looks for them. */
-export function endLogger({ logLevel, json }: Pick<StartOptions, 'logLevel' | 'json'>): Logger {
-  return loggerTo(writeToStderr, logLevel === 'warn' ? 'info' : logLevel, json === true)
-}
-
-const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
-
-export function loggerTo(write: (line: string) => void, least: LogLevel, json: boolean): Logger {
-  const threshold = { level: least }
-  return {
-    threshold,
-    log(level, event, fields = {}) {
-      if (LEVELS.indexOf(level) < LEVELS.indexOf(threshold.level)) return
-      const time = new Date().toISOString()
-      const plain = Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, value instanceof Error ? value.message : value]))
-      if (json) write(`${JSON.stringify({ time, level, event, ...plain })}\n`)
-      else
-        write(
-          `${time} ${level.padEnd(5)} ${event}${Object.entries(plain)
-            .map(([key, value]) => ` ${key}=${word(value)}`)
-            .join('')}\n`,
-        )
-    },
-  }
-}
-
-function word(value: unknown): string {
-  const text = typeof value === 'string' ? value : JSON.stringify(value)
-  return text === undefined ? 'undefined' : /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text)
 }

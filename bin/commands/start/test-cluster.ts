@@ -13,7 +13,6 @@ import { NeedsEmbeddedCluster, type TestBed } from '../../../src/products/testin
 import { externalAddress, openExternal } from '../../../src/products/testing/fixtures/with-kafka.ts'
 import { WorkerCluster } from '../../../src/products/testing/fixtures/worker-cluster.ts'
 import { variablesFor } from '../../../src/products/testing/variables.ts'
-import { UsageError } from '../failure.ts'
 import { allowedHostsIn } from '../http/allowed-hosts.ts'
 import {
   consoleField,
@@ -24,12 +23,14 @@ import {
   serveOwnConsole,
   USUAL_ADDRESS,
 } from '../http/own-console.ts'
-import { warn } from '../output.ts'
-import { addressOf } from '../schema-registry.ts'
+import { addressOf } from '../http/schema-registry.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { loggerTo } from '../terminal/logger.ts'
+import { warn } from '../terminal/output.ts'
 import { type CreateTopic, createTopics } from './create-topics.ts'
 import { type NamedArchive, namedArchive } from './node-settings.ts'
+import type { StartOptions } from './options.ts'
 import { registryField } from './own-registry.ts'
-import { loggerTo, type StartOptions } from './start.ts'
 import { type Purpose, planOf, type TestPlan } from './test-plan.ts'
 
 export interface TestCluster {

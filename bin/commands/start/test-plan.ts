@@ -4,11 +4,11 @@ import { knownSettings, whyWithoutEffect } from '../../../src/index/settings.ts'
 import type { StartClusterOptions } from '../../../src/index/testing.ts'
 import { Snapshot } from '../../../src/products/testing/cluster.ts'
 import { configForTests } from '../../../src/products/testing/fixtures/worker-cluster.ts'
-import { settings, UsageError, whole } from '../failure.ts'
+import { settings, UsageError, whole } from '../terminal/failure.ts'
 import { splitByNode } from './by-node.ts'
 import { type GivenSettings, givenSettings, withEnvironment } from './node-settings.ts'
+import { MOST_NODES, type StartOptions } from './options.ts'
 import { placeOf } from './place.ts'
-import { MOST_NODES, type StartOptions } from './start.ts'
 
 /** `ottla start`, `ottla run`, or `ottla start --for-tests` below a package for a test runner. */
 export type Purpose = 'start' | 'run' | 'package'

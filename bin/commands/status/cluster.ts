@@ -3,10 +3,10 @@
 import { askStatus, isStall } from '../../../src/products/operations/state/status.ts'
 import { formatAddress } from '../../../src/util/address.ts'
 import { counted, some } from '../../../src/util/words.ts'
-import { type ClientOptions, withAdmin } from '../connection.ts'
-import { FAILED } from '../failure.ts'
-import { print, printJson } from '../output.ts'
-import { table } from '../table.ts'
+import { type ClientOptions, withAdmin } from '../connection/connection.ts'
+import { FAILED } from '../terminal/failure.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
 import { statusText } from './text.ts'
 
 export async function describe(options: ClientOptions): Promise<void> {

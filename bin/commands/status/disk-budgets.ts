@@ -3,7 +3,7 @@ import { holderText, nextText } from '../../../src/limits/disk-budget-text.ts'
 import { sizeText } from '../../../src/limits/sizes.ts'
 import type { NodeStatus } from '../../../src/products/operations/state/status.ts'
 import { visible } from '../../../src/util/quote.ts'
-import { table } from '../table.ts'
+import { table } from '../terminal/table.ts'
 
 const HOLDERS_SHOWN = 3
 

@@ -11,7 +11,7 @@ import {
 import { formatAddress } from '../../../src/util/address.ts'
 import { visible } from '../../../src/util/quote.ts'
 import { counted, duration } from '../../../src/util/words.ts'
-import { table } from '../table.ts'
+import { table } from '../terminal/table.ts'
 import { budgetsText } from './disk-budgets.ts'
 
 export interface TextOptions {

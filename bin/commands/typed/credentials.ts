@@ -1,6 +1,6 @@
 // Users as `--user` takes them: alice:secret.
 import type { SaslOptions } from '../../../src/index.ts'
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 export interface Credentials {
   readonly username: string

@@ -1,6 +1,6 @@
 // Reads the durations and sizes in options and settings.
 import * as written from '../../../src/products/operations/written-quantity.ts'
-import { settings, UsageError } from '../failure.ts'
+import { settings, UsageError } from '../terminal/failure.ts'
 
 /** @throws UsageError for a duration with two meanings, such as `6M` */
 export const durationMs = (text: string): number | undefined => asUsage(() => written.durationMs(text))

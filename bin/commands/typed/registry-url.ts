@@ -1,5 +1,5 @@
 // The value of --schema-registry where it names a registry to ask.
-import { UsageError } from '../failure.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 /** The message does not show the text, because it may have a password. */
 export function registryUrl(text: string | undefined): URL | undefined {

@@ -71,7 +71,7 @@ async function writeCluster(env: Env, plan: RestorePlan, options: DirectoryOptio
   const ids = Array.from({ length: nodeCount }, (_, i) => i + 1)
   const nodes = ids.map(nodeId => ({ env, nodeId, directory: `${directory}/node-${nodeId}` }))
   const clusterId = await restoreNodes(env, plan, { ...options, nodes })
-  // The form of bin/commands/local/cluster-file.ts. The first start chooses the ports and the secret.
+  // The form of src/products/local-cluster/cluster-file.ts. The first start chooses the ports and the secret.
   const cluster = { format: 1, clusterId, formed: true, nodes: ids.map(id => ({ id, port: 0, internalPort: 0, state: 'stopped' })) }
   const file = await env.disk.open(`${directory}/${CLUSTER_FILE}`, 'create')
   try {

@@ -5,8 +5,6 @@ import type { TlsKeys } from '../../env/env.ts'
 import type { Node } from '../../node/node.ts'
 import { type Address, formatAddress } from '../../util/address.ts'
 
-export type { TlsKeys }
-
 export interface ConsoleListener {
   /** PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. */
   readonly securityProtocol: string

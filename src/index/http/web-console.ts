@@ -15,8 +15,6 @@ import { UNSUPPORTED_SASL_MECHANISM } from '../../protocol/errors.ts'
 import { type Address, formatAddress } from '../../util/address.ts'
 import { browserFiles } from './browser-files.ts'
 
-export type { LocalCluster } from '../../products/console/http/context.ts'
-
 export interface WebConsoleOptions extends Pick<ConsoleSetup, 'isReadOnly' | 'servedBy' | 'localCluster'> {
   readonly connection: KafkaSettings
   /** `private`: nobody else can read the connections to the brokers, so a password may be sent by PLAIN too. */

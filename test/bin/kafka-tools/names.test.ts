@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { INSTEAD, TOOL_NAMES } from '../../../bin/commands/kafka-tools/tools.ts'
-import { program } from '../../../bin/commands/main.ts'
+import { program } from '../../../bin/commands/program.ts'
 import { ottla } from '../processes.ts'
 
 test('the image has a link for each name', () => {

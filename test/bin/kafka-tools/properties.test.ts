@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { clientProperties } from '../../../bin/commands/kafka-tools/properties.ts'
+import { clientProperties } from '../../../bin/commands/connection/properties.ts'
 
 function saved(text: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-properties-'))

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
-import { freeze, thaw } from '../../../bin/commands/local/freeze.ts'
 import { built } from '../../../build/root.ts'
+import { freeze, thaw } from '../../../src/products/local-cluster/freeze.ts'
 
-const MEMBER = `import { standStill } from '${pathToFileURL(built('bin/commands/local/freeze.js')).href}'
+const MEMBER = `import { standStill } from '${pathToFileURL(built('src/products/local-cluster/freeze.js')).href}'
 process.on('message', message => message.while ? standStill(message.while) : process.send(message))
 process.send('ready')`
 

@@ -4,7 +4,8 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { UsageError } from '../../../bin/commands/failure.ts'
+import { splitByNode } from '../../../bin/commands/start/by-node.ts'
+import { placeOf } from '../../../bin/commands/start/place.ts'
 import {
   type ClusterFile,
   clearUnformed,
@@ -12,14 +13,13 @@ import {
   readClusterFile,
   refuseCluster,
   runningBootstrap,
+  WrongDirectory,
   writeClusterFile,
-} from '../../../bin/commands/local/cluster-file.ts'
-import { askParent, serveControl } from '../../../bin/commands/local/control.ts'
-import { majorityOf } from '../../../bin/commands/local/local-cluster.ts'
-import { logLine } from '../../../bin/commands/local/member-process.ts'
-import { choosePorts } from '../../../bin/commands/local/ports.ts'
-import { splitByNode } from '../../../bin/commands/start/by-node.ts'
-import { placeOf } from '../../../bin/commands/start/place.ts'
+} from '../../../src/products/local-cluster/cluster-file.ts'
+import { askParent, serveControl } from '../../../src/products/local-cluster/control.ts'
+import { majorityOf } from '../../../src/products/local-cluster/local-cluster.ts'
+import { logLine } from '../../../src/products/local-cluster/member-process.ts'
+import { choosePorts } from '../../../src/products/local-cluster/ports.ts'
 
 let folder: string
 beforeEach(() => {
@@ -64,7 +64,7 @@ describe('a data directory', () => {
     ['with nodes, but without cluster.json', () => mkdirSync(join(folder, 'node-1')), /holds node-1, but no cluster\.json.*--data DIR/],
   ])('%s is refused, with advice', (_what, make, message) => {
     make()
-    expect(() => openDirectory(folder, 3)).toThrow(UsageError)
+    expect(() => openDirectory(folder, 3)).toThrow(WrongDirectory)
     expect(() => openDirectory(folder, 3)).toThrow(message)
   })
 

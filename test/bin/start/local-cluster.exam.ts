@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { readClusterFile } from '../../../bin/commands/local/cluster-file.ts'
-import { askParent } from '../../../bin/commands/local/control.ts'
-import { choosePorts } from '../../../bin/commands/local/ports.ts'
+import { readClusterFile } from '../../../src/products/local-cluster/cluster-file.ts'
+import { askParent } from '../../../src/products/local-cluster/control.ts'
+import { choosePorts } from '../../../src/products/local-cluster/ports.ts'
 import { ottla, Running } from '../processes.ts'
 
 let folder: string

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { program } from '../../../bin/commands/main.ts'
-import { candidates } from '../../../bin/commands/typed/completion.ts'
+import { candidates } from '../../../bin/commands/completion.ts'
+import { program } from '../../../bin/commands/program.ts'
 
 test('a command is followed by its subcommands, then by names of the cluster', () => {
   expect(candidates(program(), ['']).words).toContain('consume')

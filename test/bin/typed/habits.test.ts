@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { program } from '../../../bin/commands/main.ts'
+import { program } from '../../../bin/commands/program.ts'
 import { adviceFor } from '../../../bin/commands/typed/habits.ts'
 
 /** Splits a line as a shell does, as far as these tests need it. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { UsageError } from '../../../bin/commands/failure.ts'
 import { parsePosition } from '../../../bin/commands/records/position.ts'
+import { UsageError } from '../../../bin/commands/terminal/failure.ts'
 import { durationMs, durationOption, plainValue, sizeBytes, sizeOption } from '../../../bin/commands/typed/quantity.ts'
 
 describe('durations', () => {

@@ -1,12 +1,12 @@
 // The story of fuzz/archive/story.ts with real processes, started and restored by the command line as users do.
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ClusterFile } from '../../../bin/commands/local/cluster-file.ts'
 import type { ServingCluster, Site } from '../../../fuzz/archive/story.ts'
 import type { RestoreReport } from '../../../src/archive/restore/report.ts'
 import { type Env, sleep } from '../../../src/env/env.ts'
 import { realEnv } from '../../../src/env/real/env.ts'
 import { silentLogger } from '../../../src/env/real/logger.ts'
+import type { ClusterFile } from '../../../src/products/local-cluster/cluster-file.ts'
 import { doorsOf } from '../../../src/products/testing/embedded/doors.ts'
 import { NodeProcess } from '../../../src/products/testing/embedded/node-process.ts'
 import { Links } from '../../../src/products/testing/faults/links.ts'

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { program } from '../../../bin/commands/main.ts'
+import { program } from '../../../bin/commands/program.ts'
 import { ROOT } from '../../../build/root.ts'
 import * as config from '../../../src/config/config.ts'
 import { commandFacts, settingFacts } from './commands.ts'

@@ -2,9 +2,9 @@
 // A terminal gets long lines broken between words; pipes and files get them whole.
 // Clients choose names and values, so control characters are shown and never sent. Text keeps its line ends and tabs: pass a name
 // through `visible` before it becomes part of a line.
-import { exitProcess } from '../../src/env/real/storage/exit.ts'
-import { withoutSecrets } from '../../src/util/input/secrets.ts'
-import { shellWord, visible, visibleBytes, visibleLines } from '../../src/util/quote.ts'
+import { exitProcess } from '../../../src/env/real/storage/exit.ts'
+import { withoutSecrets } from '../../../src/util/input/secrets.ts'
+import { shellWord, visible, visibleBytes, visibleLines } from '../../../src/util/quote.ts'
 import { wrapped } from './wrap.ts'
 
 /** Returns one word of a command that people paste into a shell. The shell does not expand it, whoever chose it. */

@@ -1,5 +1,5 @@
 // The side of a node process that causes faults for `ottla chaos run`, as its parent requests them.
-import { BreakableDoors } from '../../../src/products/chaos/cluster-run/breakable.ts'
+import { BreakableDoors } from '../chaos/cluster-run/breakable.ts'
 import type { BreakableMember, ToMember } from './messages.ts'
 
 /** @returns I/O interfaces that stand in front of the node's real ones and cause the faults */

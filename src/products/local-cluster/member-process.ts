@@ -2,7 +2,7 @@
 // it gets its settings, is watched until it ends, and its output is passed on with the node's number in front of each line.
 import { type ChildProcess, fork } from 'node:child_process'
 import type { Readable } from 'node:stream'
-import type { DoorFault } from '../../../src/products/testing/faults/table.ts'
+import type { DoorFault } from '../testing/faults/table.ts'
 import type { NodeState } from './cluster-file.ts'
 import { freeze, thaw } from './freeze.ts'
 import type { FromMember, MemberSettings, Serving, ToMember } from './messages.ts'

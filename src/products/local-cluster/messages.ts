@@ -1,9 +1,8 @@
 // Messages between the parent of a local cluster and a node process, over the channel of a forked process.
 
-import type { TlsKeys } from '../../../src/index/http/console-listener.ts'
-import type { LogLevel } from '../../../src/index.ts'
-import type { DoorFault } from '../../../src/products/testing/faults/table.ts'
-import type { ConsoleAddress, OwnCluster } from '../http/own-console.ts'
+import type { LogLevel, TlsKeys } from '../../env/env.ts'
+import type { Address } from '../../util/address.ts'
+import type { DoorFault } from '../testing/faults/table.ts'
 
 /** Settings with which a node of a local cluster is started. */
 export interface MemberSettings {
@@ -30,12 +29,12 @@ export interface BreakableMember {
 
 export interface MemberConsole {
   /** If the port is taken, the node takes one near it that is not among `avoided`. */
-  readonly address: ConsoleAddress
+  readonly address: Address
   readonly avoided: readonly number[]
   readonly isReadOnly: boolean
   /** True if the parent serves the console to other machines, with the certificate of a node. */
   readonly sharesKeys: boolean
-  readonly cluster: Pick<OwnCluster, 'bootstrapServers' | 'directory'>
+  readonly cluster: { readonly bootstrapServers: string; readonly directory: string }
 }
 
 export type ToMember =

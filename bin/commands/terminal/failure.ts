@@ -9,6 +9,9 @@ export const NO_BACKUP = 4
 /** The command line is not valid. */
 export class UsageError extends Error {}
 
+/** A usage error of one of Kafka's tools. It ends with exit code 1, as in Kafka. */
+export class ToolError extends Error {}
+
 /**
  * Parses the value of an option as a whole number, for example `whole('-n', '5', 1)`.
  * @throws UsageError
@@ -110,7 +113,7 @@ export function explain(error: unknown): Explained {
   }
   const first = chain[0]
   if (first === undefined) return { message: String(error), exitCode: FAILED }
-  const usage = first.name === 'ConfigError' || first.constructor.name === 'ConfigError'
+  const usage = first.name === 'WrongDirectory' || first.name === 'ConfigError' || first.constructor.name === 'ConfigError'
   const advices = HTTP.test(first.message) ? LOCAL_HTTP : JOINING.test(first.message) ? {} : LOCAL
   const advice = advices[String(first.code)]
   return { message: withAdvice(first.message, advice), exitCode: first.exitCode ?? (usage ? USAGE : FAILED) }

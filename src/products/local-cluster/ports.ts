@@ -2,8 +2,8 @@
 // So they lie below the range from which the system takes ports for outgoing connections:
 // otherwise a client could take the port of a node that is down, or connect to itself.
 import { readFileSync } from 'node:fs'
-import { checkPort } from '../../../src/env/real/free-port.ts'
-import { EnvError } from '../../../src/index.ts'
+import { EnvError } from '../../env/env.ts'
+import { checkPort } from '../../env/real/free-port.ts'
 
 const LEAST = 10_000
 const EPHEMERAL = 32_768

@@ -1,7 +1,7 @@
 // Lets the console start and stop the nodes of `ottla start -n`, by the same requests to their parent as `ottla node`.
-import type { LocalCluster } from '../../../src/index/http/web-console.ts'
-import { readClusterFile } from '../local/cluster-file.ts'
-import { askParent, type ControlAnswer, type ControlRequest } from '../local/control.ts'
+import type { LocalCluster } from '../console/http/context.ts'
+import { readClusterFile } from './cluster-file.ts'
+import { askParent, type ControlAnswer, type ControlRequest } from './control.ts'
 
 /** @param directory  absolute */
 export function localClusterIn(directory: string): LocalCluster {

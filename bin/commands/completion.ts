@@ -1,10 +1,10 @@
 // Shell completion. The shell's function runs `ottla complete -- WORDS` and offers the lines that it prints.
 // So commands, options and the names of topics and groups are always those of this release and of the cluster in use.
 import type { Command, Option } from 'commander'
-import { visible } from '../../../src/util/quote.ts'
-import { withAdmin } from '../connection.ts'
-import { UsageError } from '../failure.ts'
-import { print } from '../output.ts'
+import { visible } from '../../src/util/quote.ts'
+import { withAdmin } from './connection/connection.ts'
+import { UsageError } from './terminal/failure.ts'
+import { print } from './terminal/output.ts'
 
 const ANSWER_TIMEOUT_MS = 700
 

@@ -1,6 +1,6 @@
 // Partitions that a command works on: `orders` means all partitions of the topic, `orders:0,2` some of them.
-import type { Admin } from '../../src/index.ts'
-import { UsageError, whole } from './failure.ts'
+import type { Admin } from '../../../src/index.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
 
 export interface TopicPartition {
   readonly topic: string

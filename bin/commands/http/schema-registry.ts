@@ -1,15 +1,15 @@
 // `ottla schema-registry`: serves clients of Confluent's Schema Registry, for any Kafka cluster. `ottla start --schema-registry` does the
 // same beside its brokers.
 
-import { writeToStderr } from '../../src/env/real/own-output.ts'
-import type { KafkaOptions, LogLevel, RunningSchemaRegistry } from '../../src/index.ts'
-import { parseServiceAddress, type ServiceAddress } from '../../src/util/address.ts'
-import { type ClientOptions, withKafka } from './connection.ts'
-import { UsageError, whole } from './failure.ts'
-import { type AllowHostOption, allowedHosts } from './http/allowed-hosts.ts'
-import { outliveOutput, print, printJson } from './output.ts'
-import { signalled } from './start/signals.ts'
-import { loggerTo } from './start/start.ts'
+import { writeToStderr } from '../../../src/env/real/own-output.ts'
+import type { KafkaOptions, LogLevel, RunningSchemaRegistry } from '../../../src/index.ts'
+import { parseServiceAddress, type ServiceAddress } from '../../../src/util/address.ts'
+import { type ClientOptions, withKafka } from '../connection/connection.ts'
+import { UsageError, whole } from '../terminal/failure.ts'
+import { loggerTo } from '../terminal/logger.ts'
+import { outliveOutput, print, printJson } from '../terminal/output.ts'
+import { signalled } from '../terminal/signals.ts'
+import { type AllowHostOption, allowedHosts } from './allowed-hosts.ts'
 
 export interface SchemaRegistryOptions extends ClientOptions, AllowHostOption {
   readonly host: string
@@ -48,7 +48,7 @@ export async function serveRegistry(
   connection: KafkaOptions,
   { logLevel, json }: { readonly logLevel: LogLevel; readonly json?: true },
 ): Promise<RunningSchemaRegistry> {
-  const { startSchemaRegistry } = await import('../../src/index/schema-registry.ts')
+  const { startSchemaRegistry } = await import('../../../src/index/schema-registry.ts')
   return startSchemaRegistry({
     ...connection,
     ...address,

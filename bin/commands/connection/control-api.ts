@@ -1,7 +1,7 @@
 // `ottla node …` for a cluster with a control API, such as that of `ottla run`. Its nodes share one process.
 import { request } from 'node:http'
-import { UsageError } from '../failure.ts'
-import type { Action, ControlNode } from './control.ts'
+import type { Action, ControlNode } from '../../../src/products/local-cluster/control.ts'
+import { UsageError } from '../terminal/failure.ts'
 
 interface ApiNode {
   readonly id: number

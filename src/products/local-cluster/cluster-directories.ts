@@ -1,12 +1,10 @@
 // For programs that start a whole cluster at once: data directories that already know each other.
 
-import type { Env } from '../env/env.ts'
-import { realEnv } from '../env/real/env.ts'
-import { realLogger } from '../env/real/logger.ts'
-import { type PlannedNode, prepareCluster as prepareDirectories } from '../node/prepare.ts'
-import { type Uuid, uuidFromBytes } from '../util/uuid.ts'
-
-export type { PlannedNode } from '../node/prepare.ts'
+import type { Env } from '../../env/env.ts'
+import { realEnv } from '../../env/real/env.ts'
+import { realLogger } from '../../env/real/logger.ts'
+import { type PlannedNode, prepareCluster as prepareDirectories } from '../../node/prepare.ts'
+import { type Uuid, uuidFromBytes } from '../../util/uuid.ts'
 
 /**
  * Writes the identity of each node of a new cluster into its empty data directory, before any node starts.

@@ -1,6 +1,6 @@
 // The nodes of a local cluster, as their parent controls them. cluster.json always has the current state of each node.
 import type { ChildProcess } from 'node:child_process'
-import { counted } from '../../../src/util/words.ts'
+import { counted } from '../../util/words.ts'
 import { type ClusterFile, type Running, writeClusterFile } from './cluster-file.ts'
 import { type ControlAnswer, type ControlNode, type ControlRequest, DOOR_ACTIONS, type DoorAction } from './control.ts'
 import { forkMember, MemberProcess } from './member-process.ts'

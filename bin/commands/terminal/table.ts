@@ -1,6 +1,6 @@
 // Tables for a terminal. Cells may hold names that clients chose: control characters are shown, and wide characters count as two columns.
 import stringWidth from 'fast-string-width'
-import { visible } from '../../src/util/quote.ts'
+import { visible } from '../../../src/util/quote.ts'
 import { lineWidth } from './output.ts'
 
 type Rows = readonly (readonly string[])[]

@@ -5,7 +5,11 @@
 // A directory with other content is refused and never converted.
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readdirSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { UsageError } from '../failure.ts'
+
+/** The user has named a directory that does not fit the command. */
+export class WrongDirectory extends Error {
+  override readonly name = 'WrongDirectory'
+}
 
 export interface ClusterFile {
   readonly format: 1
@@ -131,29 +135,29 @@ const SINGLE_NODE = ['meta', 'index', 'logs', 'vote']
 /**
  * Finds the cluster in a directory, or prepares the directory for a new one.
  * @returns undefined if the directory has no cluster yet
- * @throws UsageError if it holds anything else, or a cluster with another number of nodes
+ * @throws WrongDirectory if it holds anything else, or a cluster with another number of nodes
  */
 export function openDirectory(directory: string, nodeCount: number): ClusterFile | undefined {
   const names = namesIn(directory)
   if (SINGLE_NODE.some(name => names.includes(name)))
-    throw new UsageError(
+    throw new WrongDirectory(
       `${directory} holds the data of a single node, which cannot become a cluster of ${nodeCount}.\nTo start it (keep --data, if you gave it): ottla start. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
     )
   const file = readClusterFile(directory)
   if (file !== undefined && file.nodes.length !== nodeCount)
-    throw new UsageError(
+    throw new WrongDirectory(
       `${directory} holds a cluster of ${file.nodes.length} nodes, not of ${nodeCount}.\nTo start it (keep --data, if you gave it): ottla start -n ${file.nodes.length}. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
     )
   if (file === undefined && names.includes('unfinished-restore'))
-    throw new UsageError(`${directory} holds a restore that has not finished. Wait for it, or run \`ottla restore\` again.`)
+    throw new WrongDirectory(`${directory} holds a restore that has not finished. Wait for it, or run \`ottla restore\` again.`)
   const foreign = names.filter(name => !OURS.test(name) && !NEUTRAL.test(name))
   if (file === undefined && foreign.length > 0)
-    throw new UsageError(
+    throw new WrongDirectory(
       `${directory} holds files that are not Ottla's (${foreign.slice(0, 5).join(', ')}). Name an empty directory: ottla start -n ${nodeCount} --data DIR`,
     )
   const node = names.find(name => name.startsWith('node-'))
   if (file === undefined && node !== undefined)
-    throw new UsageError(
+    throw new WrongDirectory(
       `${directory} holds ${node}, but no ${NAME} that says which cluster it belongs to. Restore ${NAME} from a copy, or name an empty directory with --data DIR`,
     )
   makeDirectory(directory)
@@ -172,7 +176,7 @@ function makeDirectory(directory: string): void {
     mkdirSync(directory)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-    throw new UsageError(
+    throw new WrongDirectory(
       `${directory} cannot be created: its file system does not allow new directories. Name another directory with --data DIR`,
     )
   }
@@ -186,7 +190,7 @@ function namesIn(directory: string): string[] {
       case 'ENOENT':
         return []
       case 'ENOTDIR':
-        throw new UsageError(`${directory} is a file, not a directory. Name a directory for the data with --data DIR`)
+        throw new WrongDirectory(`${directory} is a file, not a directory. Name a directory for the data with --data DIR`)
       default:
         throw error
     }
@@ -195,13 +199,13 @@ function namesIn(directory: string): string[] {
 
 /**
  * Refuses to start a single node in the directory of a cluster.
- * @throws UsageError
+ * @throws WrongDirectory
  */
 export function refuseCluster(directory: string): void {
   const file = readClusterFile(directory)
   if (file === undefined) return
   const count = file.nodes.length
-  throw new UsageError(
+  throw new WrongDirectory(
     `${directory} holds a cluster of ${count} nodes, not a single node.\nTo start it (keep --data, if you gave it): ottla start -n ${count}. Or name another directory: ottla start --data DIR`,
   )
 }

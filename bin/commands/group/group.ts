@@ -1,14 +1,14 @@
 // `ottla group …`
 
-import type { Admin, GroupDescription, GroupState } from '../../src/index.ts'
-import { visible } from '../../src/util/quote.ts'
-import { counted } from '../../src/util/words.ts'
-import { type ClientOptions, withAdmin, withKafka } from './connection.ts'
-import { UsageError } from './failure.ts'
-import { warnOfCommitter } from './group/committer.ts'
-import { print, printJson } from './output.ts'
-import { table } from './table.ts'
-import { parseTopicPartitions, type TopicPartition } from './topic-partitions.ts'
+import type { Admin, GroupDescription, GroupState } from '../../../src/index.ts'
+import { visible } from '../../../src/util/quote.ts'
+import { counted } from '../../../src/util/words.ts'
+import { type ClientOptions, withAdmin, withKafka } from '../connection/connection.ts'
+import { UsageError } from '../terminal/failure.ts'
+import { print, printJson } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
+import { parseTopicPartitions, type TopicPartition } from '../typed/topic-partitions.ts'
+import { warnOfCommitter } from './committer.ts'
 
 const STATES: readonly GroupState[] = [
   'Empty',

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import type { ClientSecurity } from '../../../src/index/command-line/client-security.ts'
 import { isPropertyName } from '../../../src/util/input/secrets.ts'
-import { warn } from '../output.ts'
-import { ToolError } from './arguments.ts'
+import { ToolError } from '../terminal/failure.ts'
+import { warn } from '../terminal/output.ts'
 
 /** Client properties of Kafka that change nothing which a tool shows. */
 const WITHOUT_MEANING = /^(client\.id|.*\.deserializer|.*\.serializer|.*\.ms|.*\.bytes|retries|max\.poll\.records|group\.protocol)$/
@@ -56,7 +56,7 @@ function namesOf(keys: readonly string[], properties: Readonly<Record<string, st
 /** Without sasl.jaas.config, Java's clients take the section KafkaClient of the JAAS file that Java's options name. */
 async function addJaasFile(properties: Record<string, string>): Promise<void> {
   if (!/^\s*SASL_/i.test(properties['security.protocol'] ?? '') || properties['sasl.jaas.config'] !== undefined) return
-  const file = (await import('../start/kafka-jaas.ts')).jaasFile(process.env)
+  const file = (await import('./kafka-jaas.ts')).jaasFile(process.env)
   if (file === undefined) return
   if (typeof file.sections === 'string') return warn(`${file.place} has no effect: ${file.sections}`)
   const entries = file.sections.get('KafkaClient')?.entries

@@ -1,13 +1,13 @@
 // Creates the client of a command, and closes it however the command ends.
 
 import { readFileSync } from 'node:fs'
-import type { ClientSecurity } from '../../src/index/command-line/client-security.ts'
-import type { Admin, Connectivity, Kafka, KafkaOptions } from '../../src/index.ts'
-import { UNREACHABLE, UsageError } from './failure.ts'
-import { DEFAULT_DIRECTORY, runningBootstrap } from './local/cluster-file.ts'
-import { localSecurity } from './local/local-tls.ts'
-import { warn } from './output.ts'
-import { credentials, isOnThisMachine, isRefusedLogin, loginsOf } from './typed/credentials.ts'
+import type { ClientSecurity } from '../../../src/index/command-line/client-security.ts'
+import type { Admin, Connectivity, Kafka, KafkaOptions } from '../../../src/index.ts'
+import { DEFAULT_DIRECTORY, runningBootstrap } from '../../../src/products/local-cluster/cluster-file.ts'
+import { UNREACHABLE, UsageError } from '../terminal/failure.ts'
+import { warn } from '../terminal/output.ts'
+import { credentials, isOnThisMachine, isRefusedLogin, loginsOf } from '../typed/credentials.ts'
+import { localSecurity } from './local-tls.ts'
 
 export interface ClientOptions {
   /** Broker addresses. Default: those of the cluster that runs in OTTLA_DATA or ./ottla-data, else localhost:9092. */
@@ -43,7 +43,7 @@ export async function withKafka<T>(
   use: (kafka: Kafka, admin: Admin, connection: KafkaOptions) => Promise<T>,
   { answerTimeoutMs, tellsConnectivity = false }: WaitSettings = {},
 ): Promise<T> {
-  const { Kafka } = await import('../../src/index/kafka.ts')
+  const { Kafka } = await import('../../../src/index/kafka.ts')
   const { bootstrapServers, security, isPrivate } = await clusterOf(options)
   const timeouts = {
     connectTimeoutMs: answerTimeoutMs ?? CONNECT_TIMEOUT_MS,
@@ -88,7 +88,7 @@ export async function clusterOf(
 }
 
 async function whyUnreachable(bootstrapServers: string, security: ClientSecurity, cause: Error): Promise<Error> {
-  const { noneServes, waitingNodes } = await import('../../src/index/command-line/waiting-nodes.ts')
+  const { noneServes, waitingNodes } = await import('../../../src/index/command-line/waiting-nodes.ts')
   const waiting = await waitingNodes(bootstrapServers.split(/[,\s]+/), security)
   if (waiting.length === 0) return new Error(`no broker responds at ${bootstrapServers}`, { cause })
   return Object.assign(new Error(`no broker serves at ${bootstrapServers}.\n${noneServes(waiting)}`), { exitCode: UNREACHABLE })
@@ -97,7 +97,7 @@ async function whyUnreachable(bootstrapServers: string, security: ClientSecurity
 /** Undefined if no option says anything about it. */
 async function securityOf({ tlsCa, commandConfig }: ClientOptions): Promise<ClientSecurity | undefined> {
   if (tlsCa === undefined && commandConfig === undefined) return undefined
-  const { clientProperties } = await import('./kafka-tools/properties.ts')
+  const { clientProperties } = await import('./properties.ts')
   const { security } = await clientProperties(commandConfig, {}, []).catch((error: Error) => {
     throw new UsageError(`--command-config: ${error.message}`)
   })
@@ -109,7 +109,7 @@ async function securityOf({ tlsCa, commandConfig }: ClientOptions): Promise<Clie
 
 /** The certificates are ASCII; between them may be text in any encoding. */
 export async function readPem(option: string, path: string): Promise<string> {
-  const { toUtf8 } = await import('../../src/util/saved-text.ts')
+  const { toUtf8 } = await import('../../../src/util/saved-text.ts')
   try {
     return toUtf8(readFileSync(path)).toString('latin1')
   } catch (error) {

@@ -1,0 +1,64 @@
+// Defines the commands `ottla user …`, `ottla acl …` and `ottla quota …` and their options.
+import type { Command } from 'commander'
+import { client, collect, connecting } from '../typed/options.ts'
+
+export function addUser(ottla: Command): void {
+  const user = ottla.command('user').description('Show and change the users that are stored in the cluster. They log in by SCRAM.')
+  client(user.command('list'))
+    .description('List them.')
+    .action(async options => (await import('./user.ts')).list(options))
+  client(user.command('add <name:secret>'))
+    .description('Add a user, or change the secret. With OTTLA_PASSWORD, the name is enough, and nobody else sees the secret.')
+    .action(async (name, options) => (await import('./user.ts')).add(name, options))
+  client(user.command('remove <name>'))
+    .description('Remove a user.')
+    .action(async (name, options) => (await import('./user.ts')).remove(name, options))
+}
+
+export function addAcl(ottla: Command): void {
+  const acl = ottla.command('acl').description('Show and change who may do what. The brokers need an authorizer.')
+  const resource = (command: Command) =>
+    client(command)
+      .option('--topic <name>', 'a topic; orders-* for all that begin so, * for every one; repeatable', collect, [])
+      .option('--group <id>', 'a consumer group; as --topic', collect, [])
+      .option('--transactional-id <id>', 'a transactional id; as --topic', collect, [])
+      .option('--cluster', 'the cluster as a whole')
+  const rule = (command: Command) =>
+    resource(command)
+      .option('--allow <operation,…>', 'allow these operations, such as read,write')
+      .option('--deny <operation,…>', 'forbid them, whatever else is allowed')
+      .option('--host <address>', 'only from this address')
+  resource(acl.command('list [user]'))
+    .description('List ACLs: all, those of a user, or those that apply to a resource.')
+    .action(async (user, options) => (await import('./acl.ts')).list(user, options))
+  rule(acl.command('add <user>'))
+    .description('Allow or forbid something to a user; * stands for everybody. Example: ottla acl add alice --allow read --topic orders')
+    .action(async (user, options) => (await import('./acl.ts')).add(user, options))
+  rule(acl.command('remove [user]'))
+    .description('Remove the ACLs that fit all given options.')
+    .option('--all', 'remove every ACL')
+    .action(async (user, options) => (await import('./acl.ts')).remove(user, options))
+}
+
+export function addQuota(ottla: Command): void {
+  const quota = ottla.command('quota').description('Limit how much each client may use.')
+  const clients = (command: Command) =>
+    connecting(command)
+      .option('--user <name>', 'for a user; * for each one without a quota of its own')
+      .option('--client-id <id>', 'for a client id, or for a client id of the user; * as above')
+      .option('--ip <address>', 'for an address; * as above')
+  client(quota.command('list'))
+    .description('List all quotas.')
+    .action(async options => (await import('./quota.ts')).list(options))
+  clients(quota.command('set'))
+    .description('Set quotas. A client that uses more has to wait. Example: ottla quota set --user alice --produce 1MB')
+    .option('--produce <size>', 'bytes that it writes in a second')
+    .option('--consume <size>', 'bytes that it reads in a second')
+    .option('--cpu <percent>', 'share of a processor core on each broker')
+    .option('--partitions <n>', 'partitions that it creates or deletes in a second')
+    .option('--connections <n>', 'connections that it opens in a second; only with --ip')
+    .action(async options => (await import('./quota.ts')).set(options))
+  clients(quota.command('remove'))
+    .description('Remove the quotas of these clients.')
+    .action(async options => (await import('./quota.ts')).remove(options))
+}

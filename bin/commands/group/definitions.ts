@@ -1,0 +1,41 @@
+// Defines the commands `ottla group …` and their options.
+import type { Command } from 'commander'
+import { client, collect } from '../typed/options.ts'
+
+export function addGroup(ottla: Command): void {
+  const group = ottla
+    .command('group')
+    .description('Show consumer groups, share groups and streams groups, change their offsets, and delete them.')
+  client(group.command('list'))
+    .description('List groups.')
+    .option('--state <name>', 'only groups in this state, such as Empty or Stable; repeatable', collect, [])
+    .option('--type <name>', 'only groups of this type, such as classic, consumer, share or streams; repeatable', collect, [])
+    .action(async options => (await import('./group.ts')).list(options))
+  client(group.command('describe <id>'))
+    .description('Show the members of a group, their partitions, and how many records are still to be read.')
+    .action(async (id, options) => (await import('./group.ts')).describe(id, options))
+  client(group.command('lag [id...]'))
+    .description('Show how many records groups have still to read in each topic. Without an id, for all groups.')
+    .action(async (ids, options) => (await import('./lag.ts')).lag(ids, options))
+  client(group.command('reset-offsets <id>'))
+    .description('Change the committed offsets of a group that has no members. Only shows the changes without --execute.')
+    .option('-t, --topic <name[:0,1]>', 'for this topic, or for some of its partitions; repeatable', collect, [])
+    .option('--all-topics', 'for all topics for which the group has committed offsets')
+    .option('--to-earliest', 'to the oldest record')
+    .option('--to-latest', 'to the end')
+    .option('--to-offset <n>', 'to this offset')
+    .option('--to-datetime <time>', 'to the first record at or after 2026-01-31 (local time), 2026-01-31T12:00:00Z, or @1700000000000')
+    .option('--by-duration <time>', 'to the first record that is at most this old, such as 2h or 7d')
+    .option('--shift-by <n>', 'by this many records; a negative number moves back')
+    .option('--from-file <file>', 'to the offsets in a CSV file, as kafka-consumer-groups --export writes it')
+    .option('--execute', 'do it')
+    .action(async (id, options) => (await import('./reset-offsets.ts')).reset(id, options))
+  client(group.command('delete <id...>'))
+    .description('Delete groups that have no members, with all their offsets.')
+    .option('--if-exists', 'succeed if a group does not exist')
+    .action(async (ids, options) => (await import('./group.ts')).remove(ids, options))
+  client(group.command('delete-offsets <id>'))
+    .description('Delete committed offsets of a group for topics that it does not read at the moment.')
+    .option('-t, --topic <name[:0,1]>', 'for this topic, or for some of its partitions; repeatable', collect, [])
+    .action(async (id, options) => (await import('./group.ts')).deleteOffsets(id, options))
+}
