@@ -61,7 +61,9 @@ export function secretIn(directory: string): string {
 export function monitoredAt(http: string | undefined, id: number): Record<string, string> {
   const address = http === undefined ? undefined : parseServiceAddress(http)
   if (address === undefined) return {}
-  return { 'http.listener': formatAddress({ ...address, port: address.port === 0 ? 0 : address.port + id - 1 }) }
+  const port = address.port === 0 ? 0 : address.port + id - 1
+  // With a host, another server on the port would only cause a warning.
+  return { 'http.listener': address.isExplicit ? formatAddress({ ...address, port }) : String(port) }
 }
 
 export function placeOf(

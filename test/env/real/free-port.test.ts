@@ -8,6 +8,7 @@ import { LazyPort } from '../../../src/env/real/http/port.ts'
 import { refuseServed } from '../../../src/env/real/loopback.ts'
 import { startNode } from '../../../src/index/start-node.ts'
 import { KafkaContainer, startCluster } from '../../../src/index/testing.ts'
+import { monitoredAt } from '../../../src/products/local-cluster/formation.ts'
 import { choosePorts } from '../../../src/products/local-cluster/ports.ts'
 import { WorkerCluster } from '../../../src/products/testing/fixtures/worker-cluster.ts'
 import { freePort } from '../../free-ports.ts'
@@ -46,6 +47,7 @@ describe.runIf(hasIpv6)('beside a server on ::1 (does not apply without IPv6)', 
     ['a container', host => new KafkaContainer().withExposedPorts({ container: 9093, host }).start()],
     ['a console', port => LazyPort.open({ host: '127.0.0.1', port })],
     ['the port for metrics', port => startNode({ memory: true, config: { 'http.listener': port } })],
+    ['that port of the second node of a local cluster', port => startNode({ memory: true, config: monitoredAt(String(port - 1), 2) })],
     ['a proxy', refuseServed],
   ])('%s is refused, and that server gets no byte', async (_, start) => {
     const { port, server } = await otherServer('::1')
