@@ -13,6 +13,8 @@
 // - dist/bundle/LICENSES.txt: the licences of the packages in them.
 // - an entry file and a declaration file for each entry point (entry-points.ts).
 // - packages/kafkajs/dist (kafkajs-package.ts).
+// With --harnesses, it then compiles the programs in bench, fuzz and test.
+import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -119,3 +121,8 @@ const modules = [
 writeFileSync(join(BUNDLE, 'LICENSES.txt'), licencesOf(modules, readFileSync(join(ROOT, 'LICENSE'), 'utf8')))
 await writeEntries(DIST, client)
 writeKafkajsPackage(DIST)
+if (process.argv.includes('--harnesses'))
+  execFileSync(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'build/tsconfig.harnesses.json'], {
+    cwd: ROOT,
+    stdio: 'inherit',
+  })

@@ -2,7 +2,7 @@
 // else.
 // - a record on its way: from a client to a leader, from there to two followers, and back
 // - an idle node: it gets and sends small messages, as often as a node of a quiet cluster does
-//   npm run build && node dist/bench/parts/floors.js
+//   npm run build -- --harnesses && node dist/bench/parts/floors.js
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'

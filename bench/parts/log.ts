@@ -1,7 +1,8 @@
 // Cost of the log alone, without sockets and protocol: appends with everything that a produce request does to the log (validation,
 // sequence numbers, write, flush), and reads. CPU seconds per GB and microseconds per batch are the most stable figures.
 // Run it with nothing else on the machine, on the disk that matters:
-//   npm run build && node dist/bench/parts/log.js --dir /path [--size 150,16384] [--partitions 1,200] [--flush 1,none] [--mb 512] [--read]
+//   npm run build -- --harnesses
+//   node dist/bench/parts/log.js --dir /path [--size 150,16384] [--partitions 1,200] [--flush 1,none] [--mb 512] [--read]
 
 import { parseArgs } from 'node:util'
 import { realEnv } from '../../src/env/real/env.ts'

@@ -1,6 +1,6 @@
 // CPU seconds per GB for the steps that each produced batch goes through: checksum, validation, compression.
 // Run it with nothing else on the machine:
-//   npm run build && node dist/bench/parts/records.js [filter]
+//   npm run build -- --harnesses && node dist/bench/parts/records.js [filter]
 // It measures CPU time instead of wall-clock time, which other processes would disturb more. Figures are the median of several rounds.
 
 import { validateBatch } from '../../src/log/append/validate.ts'

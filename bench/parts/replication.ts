@@ -1,7 +1,8 @@
 // Cost of replication without clients: the logs, replicas and internal listeners of three brokers in one process.
 // The first broker leads every partition and appends batches, and the others follow. A batch counts when all have acknowledged it.
 // CPU seconds per GB are the sum of all three brokers.
-//   npm run build && node dist/bench/parts/replication.js --dir /path [--batch 16384] [--partitions 1,16] [--flush 1,none] [--mb 512]
+//   npm run build -- --harnesses
+//   node dist/bench/parts/replication.js --dir /path [--batch 16384] [--partitions 1,16] [--flush 1,none] [--mb 512]
 // [--window 16]
 import { parseArgs } from 'node:util'
 import { realEnv } from '../../src/env/real/env.ts'

@@ -18,7 +18,7 @@ const HELP = `npm run prove -- mutate [options]
   --seeds N     at most N seeds of the simulation, where no test catches one (default 300)
   --both        the seeds also where a test does; first those that are known to catch the bug
 `
-const COPIED = ['src', 'bin', 'build', 'fuzz', 'test', 'bench', 'package.json', 'tsconfig.json', 'tsconfig.build.json', 'vitest.config.ts']
+const COPIED = ['src', 'bin', 'build', 'fuzz', 'test', 'bench', 'package.json', 'tsconfig.json', 'vitest.config.ts']
 /** Vitest keeps compiled modules under a hash of their source, so only the changed file is compiled again. */
 const MODULE_CACHE = ['--experimental.fsModuleCache', '--experimental.fsModuleCachePath=module-cache']
 /** A test file hangs if it takes this long, and also `HANG_FACTOR` times as long as without the bug. */
@@ -123,11 +123,7 @@ class Copy {
   }
 
   #build(): void {
-    const { status, output } = this.#run(
-      'node_modules/typescript/bin/tsc',
-      ['-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false'],
-      SEEDS_MS,
-    )
+    const { status, output } = this.#run('node_modules/typescript/bin/tsc', ['-p', 'build/tsconfig.harnesses.json'], SEEDS_MS)
     if (status !== 0) throw new Error(`The copy could not be built (status ${status}):\n${output.slice(-2000)}`)
   }
 

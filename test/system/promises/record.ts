@@ -1,5 +1,5 @@
 // Records the API and the data format of a release, so that tests can hold every later release to them:
-//   npm run build && node dist/test/system/promises/record.js VERSION
+//   npm run build -- --harnesses && node dist/test/system/promises/record.js VERSION
 // writes test/golden/releases/VERSION with the public types, the command line, the routes, and data directories and archives with their
 // contents, using the build in dist/. After that, copy program.ts from the previous release, and add the new features to it.
 // Never change the folders of earlier releases.
