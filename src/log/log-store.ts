@@ -372,7 +372,10 @@ export class LogStore {
       await this.#index.batch([{ type: 'put', key: CLOSED_KEY, value: Buffer.alloc(0) }], { sync: true })
     } catch (error) {
       if (!mayBeLeftOut(error)) throw error
-      this.#env.logger.log('warn', 'closed without the newest index', { error })
+      this.#env.logger.log('warn', 'closed without the newest index', {
+        error,
+        effect: 'no records are lost, but the next start takes longer',
+      })
     }
   }
 

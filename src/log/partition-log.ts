@@ -218,7 +218,7 @@ export class PartitionLog {
 
   /** A leader epoch begins at the log's end. It counts at once; durable when it settles. */
   beginEpoch(epoch: number): Promise<void> {
-    assert(epoch >= this.epochs.latestEpoch, `leader epoch ${epoch} after ${this.epochs.latestEpoch}`)
+    assert(epoch >= this.epochs.latestEpoch, `cannot start leader epoch ${epoch}: the log already has epoch ${this.epochs.latestEpoch}`)
     noteEpoch(this.#log, epoch, this.#log.logEndOffset)
     return epochsStored(this.#log)
   }

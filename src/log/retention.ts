@@ -36,7 +36,7 @@ export interface RetentionRule {
 export async function moveStart(log: LogState, offset: number): Promise<void> {
   if (offset <= log.logStartOffset) return
   const { writtenOffset } = log.writer
-  assert(offset <= writtenOffset, `log start ${offset}, written is up to ${writtenOffset}`)
+  assert(offset <= writtenOffset, `the new log start offset ${offset} is above the written offset ${writtenOffset}`)
   await flush(log, offset)
   await setStart(log, { logStartOffset: offset, localStartOffset: Math.max(offset, log.localStartOffset) })
   changeEpochs(log, epochs => epochs.truncateFromStart(offset))

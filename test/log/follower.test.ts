@@ -29,7 +29,7 @@ test('a batch whose epoch is later than that of the fetch is not appended, nor a
 test('a batch whose epoch is earlier than the latest one in the log is damaged', () =>
   inLab(async lab => {
     lab.log.appendAsFollower(sent(0, 3, 'a'))
-    expect(() => lab.log.appendAsFollower(sent(1, 2, 'b'))).toThrow('leader epoch 2 after 3')
+    expect(() => lab.log.appendAsFollower(sent(1, 2, 'b'))).toThrow('leader epoch 2, but the log already has epoch 3')
     expect(lab.log.logEndOffset).toBe(1)
   }))
 

@@ -38,7 +38,7 @@ export interface FollowerAppend {
 export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): AppendResult {
   const { config } = log
   if (log.refusal !== undefined)
-    return findStored(log, b) ?? rejected(KAFKA_STORAGE_ERROR, `The log takes no records: ${log.refusal.message}`)
+    return findStored(log, b) ?? rejected(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)
   const validated = validateBatch(b, config, { now: log.world.env.clock.wallTime(), origin: o.origin, unpacking: o.unpacking })
   // A retry of a stored batch is answered as such, even if the clock or the topic's configuration has changed since.
   if (!validated.ok) return findStored(log, b) ?? validated
@@ -52,7 +52,7 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
   // Checked after duplicates: segment.bytes may have been lowered since the first copy was stored.
   if (stored.length > config.segmentBytes) {
     const limit = config.segmentBytes
-    return rejected(RECORD_LIST_TOO_LARGE, `The record batch has ${stored.length} bytes, a segment has at most ${limit}`)
+    return rejected(RECORD_LIST_TOO_LARGE, `The record batch has ${stored.length} bytes, but the topic's segment.bytes is ${limit}`)
   }
   noteEpoch(log, o.leaderEpoch, baseOffset)
   push(log, stored, producer, stored === b ? o.bufferRef : undefined)
@@ -69,7 +69,7 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
 /** @param records  one or more whole batches; kept by reference */
 export function appendFromLeader(log: LogState, records: Buffer, o: FollowerAppend): void {
   const { leaderEpoch = Number.POSITIVE_INFINITY, bufferRef } = o
-  if (log.refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, `The log takes no records: ${log.refusal.message}`)
+  if (log.refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)
   for (let p = 0; p < records.length; ) {
     if (p + batch.BATCH_HEADER_BYTES <= records.length && batch.leaderEpoch(records, p) > leaderEpoch) return
     const producer = readSent(records, p, log, log.segments.length === 0)

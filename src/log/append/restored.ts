@@ -19,7 +19,7 @@ export interface RestoredAppend {
 
 /** @param sent  is copied */
 export function appendRestored(log: LogState, sent: Buffer, { leaderEpoch, origin }: RestoredAppend): AppendResult {
-  if (log.refusal !== undefined) return rejected(KAFKA_STORAGE_ERROR, `The log takes no records: ${log.refusal.message}`)
+  if (log.refusal !== undefined) return rejected(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)
   const records = Buffer.from(sent)
   const baseOffset = log.logEndOffset
   try {
@@ -46,7 +46,7 @@ function checkBatch(
   readSent(records, p, { logEndOffset, epochs: ANY_EPOCH }, false)
   const [lastOffset, producerId] = [batch.lastOffset(records, p), batch.producerId(records, p)]
   if (lastOffset - logEndOffset >= MAX_OFFSET_STEP)
-    throw new KafkaError(INVALID_RECORD, `Offset ${lastOffset} is too far behind the end of the log, ${logEndOffset}`)
+    throw new KafkaError(INVALID_RECORD, `Offset ${lastOffset} is too far beyond the log end offset ${logEndOffset}`)
   if (origin === 'archive' && producerId !== -1 && !(producerId >= FIRST_RESTORED_PRODUCER_ID && Number.isSafeInteger(producerId)))
-    throw new KafkaError(INVALID_RECORD, `A restored batch cannot have the producer id ${producerId}`)
+    throw new KafkaError(INVALID_RECORD, `Producer id ${producerId} is outside the range that is reserved for restored batches`)
 }

@@ -116,7 +116,7 @@ export function readSingleBatch(records: Buffer | null, produceVersion: number):
   const magic = batch.magic(records, 0)
   if (magic !== BATCH_MAGIC) return rejected(INVALID_RECORD, `Record batches must have magic ${BATCH_MAGIC}, this one has ${magic}`)
   if (size < BATCH_HEADER_BYTES)
-    return rejected(CORRUPT_MESSAGE, `A record batch of ${size} bytes, its header alone has ${BATCH_HEADER_BYTES}`)
+    return rejected(CORRUPT_MESSAGE, `The record batch has only ${size} bytes, but its header alone needs ${BATCH_HEADER_BYTES}`)
   if (batch.codecOf(records, 0) === CODEC_ZSTD && produceVersion < 7) {
     return rejected(
       UNSUPPORTED_COMPRESSION_TYPE,
@@ -140,7 +140,7 @@ function nextBatchSize(records: Buffer | null, p: number): number | Rejected {
   if (records === null || left < LOG_OVERHEAD) return 0
   const size = batch.batchSize(records, p)
   if (size - LOG_OVERHEAD < SMALLEST_BATCH_BYTES)
-    return rejected(CORRUPT_MESSAGE, `A record batch declares a length of ${size - LOG_OVERHEAD} bytes`)
+    return rejected(CORRUPT_MESSAGE, `A record batch declares an invalid length of ${size - LOG_OVERHEAD} bytes`)
   if (left < HEADER_UP_TO_MAGIC_BYTES) return 0
   const magic = batch.magic(records, p)
   if (magic < 0 || magic > BATCH_MAGIC) return rejected(CORRUPT_MESSAGE, `A record batch has the unknown magic ${magic}`)
@@ -199,7 +199,7 @@ function checkRecords(b: Buffer, body: BatchBody, config: ValidateConfig, now: n
 /** Faults are looked for in Kafka's order, so that a batch with several has the same error code. */
 function headerFault(b: Buffer, config: ValidateConfig, origin: 'client' | 'coordinator'): Rejected | undefined {
   if (b.length < BATCH_HEADER_BYTES || batch.batchSize(b, 0) !== b.length) {
-    return rejected(CORRUPT_MESSAGE, `A record batch in ${b.length} bytes, its length field does not fit`)
+    return rejected(CORRUPT_MESSAGE, `The record batch of ${b.length} bytes is incomplete, or its length field is wrong`)
   }
   const client = origin === 'client'
   const baseOffset = batch.baseOffset(b, 0)
@@ -207,19 +207,19 @@ function headerFault(b: Buffer, config: ValidateConfig, origin: 'client' | 'coor
   // Without its marker a transaction would never end.
   if (b.length > config.maxMessageBytes && (client || !batch.isControl(b, 0))) return tooLarge(b.length, config)
   if (!batch.crcIsValid(b, 0)) {
-    return rejected(CORRUPT_MESSAGE, `The batch has checksum ${batch.crc(b, 0)}, its bytes have ${batch.computeCrc(b, 0)}`)
+    return rejected(CORRUPT_MESSAGE, `The batch is corrupt: stored checksum ${batch.crc(b, 0)}, computed ${batch.computeCrc(b, 0)}`)
   }
   if (client) {
     const count = batch.recordCount(b, 0)
     const delta = batch.lastOffsetDelta(b, 0)
     if (delta < 0) return rejected(INVALID_RECORD, `The batch ends before it starts: its last offset delta is ${delta}`)
-    if (count <= 0) return rejected(INVALID_RECORD, `The batch declares ${count} records`)
-    if (count !== delta + 1) return rejected(INVALID_RECORD, `The batch declares ${count} records and the offsets 0 to ${delta}`)
+    if (count <= 0) return rejected(INVALID_RECORD, `The batch declares ${count} records, but must have at least one`)
+    if (count !== delta + 1) return rejected(INVALID_RECORD, `The batch declares ${count} records, but its offsets are 0 to ${delta}`)
     if (batch.isControl(b, 0)) return rejected(INVALID_RECORD, 'Clients must not write control records')
     const producerId = batch.producerId(b, 0)
     if (producerId >= 0) {
       const sequence = batch.baseSequence(b, 0)
-      if (sequence < 0) return rejected(INVALID_RECORD, `The batch of producer ${producerId} has the sequence ${sequence}`)
+      if (sequence < 0) return rejected(INVALID_RECORD, `The batch of producer ${producerId} has invalid sequence ${sequence}`)
       if (!Number.isSafeInteger(producerId)) {
         return rejected(
           INVALID_RECORD,
@@ -227,7 +227,7 @@ function headerFault(b: Buffer, config: ValidateConfig, origin: 'client' | 'coor
         )
       }
       if (batch.producerEpoch(b, 0) < 0) {
-        return rejected(INVALID_RECORD, `The batch of producer ${producerId} has the epoch ${batch.producerEpoch(b, 0)}`)
+        return rejected(INVALID_RECORD, `The batch of producer ${producerId} has invalid epoch ${batch.producerEpoch(b, 0)}`)
       }
     }
   }
@@ -242,7 +242,12 @@ function rejectedTimestampType(b: Buffer): Rejected {
   const count = Math.min(batch.recordCount(b, 0), MAX_RECORD_ERRORS)
   for (let i = 0; i < count; i++)
     errors.push({ batchIndex: i, batchIndexErrorMessage: 'Only the broker sets the timestamp type LogAppendTime' })
-  return { ok: false, errorCode: INVALID_TIMESTAMP, errorMessage: 'The batch has the timestamp type LogAppendTime', recordErrors: errors }
+  return {
+    ok: false,
+    errorCode: INVALID_TIMESTAMP,
+    errorMessage: 'Producers must not set timestamp type LogAppendTime',
+    recordErrors: errors,
+  }
 }
 
 function unpack(b: Buffer, config: ValidateConfig, budget: UnpackBudget | undefined): BatchBody | Rejected {
@@ -250,7 +255,8 @@ function unpack(b: Buffer, config: ValidateConfig, budget: UnpackBudget | undefi
   const maxBytes = Math.min(wanted, Math.max(MAX_UNPACKED_BYTES, config.maxMessageBytes * MAX_UNPACKED_PER_MESSAGE_BYTE))
   if (budget === undefined || batch.codecOf(b, 0) === CODEC_NONE) return opened(b, maxBytes)
   budget.leftBytes += b.length * GRANTED_PER_PACKED_BYTE
-  if (budget.leftBytes <= 0) return rejected(MESSAGE_TOO_LARGE, 'The batches before this one in the request decompress to too many bytes')
+  if (budget.leftBytes <= 0)
+    return rejected(MESSAGE_TOO_LARGE, 'Earlier batches used up the decompression limit: send fewer batches per request')
   const body = opened(b, maxBytes)
   // For a damaged batch the size is unknown, so the limit is counted.
   budget.leftBytes -= 'ok' in body ? maxBytes : body.end - body.start
@@ -328,7 +334,7 @@ function walk(b: Buffer, body: BatchBody, config: ValidateConfig, now: number): 
 }
 
 function tooLargeRecord({ index, sizeBytes }: RecordWalk, largestBytes: number): Rejected {
-  const limit = `the topic takes at most ${largestBytes} (max.decompressed.message.bytes)`
+  const limit = `but the topic allows at most ${largestBytes} (max.decompressed.message.bytes)`
   return rejected(INVALID_RECORD, `Record ${index} has ${sizeBytes} bytes uncompressed, ${limit}`)
 }
 
@@ -377,7 +383,7 @@ function setTimestamp(b: Buffer, maxTimestamp: number, logAppendTime: boolean): 
 function tooLarge(size: number, config: ValidateConfig): Rejected {
   return rejected(
     MESSAGE_TOO_LARGE,
-    `The record batch has ${size} bytes, the topic takes at most ${config.maxMessageBytes} (max.message.bytes)`,
+    `The record batch has ${size} bytes, but the topic allows at most ${config.maxMessageBytes} (max.message.bytes)`,
   )
 }
 

@@ -64,10 +64,10 @@ function readMarker(b: Buffer, p: number, producerId: number): MarkerBatch | und
   const body = openBody(b, p, { maxBytes: MAX_MARKER_BYTES })
   const walk = new RecordWalk(body.bytes, body.start, body.end, count)
   walk.next()
-  if (walk.keySize < 4) throw new ProtocolError(`a control record with a key of ${walk.keySize} bytes`)
+  if (walk.keySize < 4) throw new ProtocolError(`a control record with a key of ${walk.keySize} bytes (expected at least 4)`)
   const type = body.bytes.readInt16BE(walk.keyStart + 2)
   if (type !== ABORT_MARKER && type !== COMMIT_MARKER) return undefined
-  if (walk.valueSize < 6) throw new ProtocolError(`a transaction marker with a value of ${walk.valueSize} bytes`)
+  if (walk.valueSize < 6) throw new ProtocolError(`a transaction marker with a value of ${walk.valueSize} bytes (expected at least 6)`)
   return {
     type: 'marker',
     producerId,

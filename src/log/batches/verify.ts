@@ -42,11 +42,12 @@ function faultOf(b: Buffer, p: number, offset: number, log: StoredLog): string |
   const baseOffset = batch.baseOffset(b, p)
   const lastOffset = batch.lastOffset(b, p)
   if (!batch.crcIsValid(b, p)) return `the batch at offset ${baseOffset} has a wrong checksum`
-  if (lastOffset < offset || (baseOffset > offset && !log.hasGaps)) return `the batch for offset ${offset} says it begins at ${baseOffset}`
+  if (lastOffset < offset || (baseOffset > offset && !log.hasGaps))
+    return `expected the batch with offset ${offset}, found base offset ${baseOffset}`
   const epoch = batch.leaderEpoch(b, p)
   // A batch after the end was cut off meanwhile.
   const expected = lastOffset < log.logEndOffset ? log.epochs.epochAt(lastOffset) : -1
-  if (expected >= 0 && epoch !== expected) return `the batch at offset ${baseOffset} is of leader epoch ${epoch}, not ${expected}`
+  if (expected >= 0 && epoch !== expected) return `the batch at offset ${baseOffset} has leader epoch ${epoch}, expected ${expected}`
   return undefined
 }
 
@@ -65,9 +66,12 @@ export function readSent(records: Buffer, p: number, log: ReceivingLog, isEmpty:
   const baseOffset = batch.baseOffset(records, p)
   const epoch = batch.leaderEpoch(records, p)
   if (baseOffset < log.logEndOffset && !(isEmpty && batch.lastOffset(records, p) >= log.logEndOffset))
-    throw new KafkaError(OFFSET_OUT_OF_RANGE, `The leader sent offset ${baseOffset}, the log ends at ${log.logEndOffset}`)
+    throw new KafkaError(OFFSET_OUT_OF_RANGE, `The leader sent offset ${baseOffset}, which is below the log end offset ${log.logEndOffset}`)
   if (epoch >= 0 && epoch < log.epochs.latestEpoch)
-    throw new KafkaError(FENCED_LEADER_EPOCH, `The leader sent a batch of leader epoch ${epoch} after ${log.epochs.latestEpoch}`)
+    throw new KafkaError(
+      FENCED_LEADER_EPOCH,
+      `The leader sent a batch with leader epoch ${epoch}, but the log already has epoch ${log.epochs.latestEpoch}`,
+    )
   try {
     return readProducerBatch(records, p)
   } catch (error) {
@@ -77,7 +81,7 @@ export function readSent(records: Buffer, p: number, log: ReceivingLog, isEmpty:
 }
 
 function sentFault(records: Buffer, p: number): string | undefined {
-  if (p + batch.BATCH_HEADER_BYTES > records.length) return `${records.length - p} bytes`
+  if (p + batch.BATCH_HEADER_BYTES > records.length) return `an incomplete batch header of ${records.length - p} bytes`
   const fault = headerFault(records, p)
   if (fault !== undefined) return fault
   const isWhole = p + batch.batchSize(records, p) <= records.length

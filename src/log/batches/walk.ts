@@ -47,11 +47,11 @@ export class DamagedLogError extends Error {
 /** The fault of the batch header at `p`; undefined when it is valid. BATCH_HEADER_BYTES must be there. */
 export function headerFault(b: Buffer, p: number): string | undefined {
   const size = batch.batchSize(b, p)
-  if (size < BATCH_HEADER_BYTES) return `a batch of ${size} bytes`
-  if (batch.magic(b, p) !== BATCH_MAGIC) return `magic ${batch.magic(b, p)}`
+  if (size < BATCH_HEADER_BYTES) return `a batch with an invalid size of ${size} bytes`
+  if (batch.magic(b, p) !== BATCH_MAGIC) return `a batch with invalid magic ${batch.magic(b, p)}`
   const baseOffset = batch.baseOffset(b, p)
-  if (baseOffset < 0 || !Number.isSafeInteger(baseOffset)) return `base offset ${baseOffset}`
-  if (batch.lastOffsetDelta(b, p) < 0) return `last offset delta ${batch.lastOffsetDelta(b, p)}`
+  if (baseOffset < 0 || !Number.isSafeInteger(baseOffset)) return `a batch with invalid base offset ${baseOffset}`
+  if (batch.lastOffsetDelta(b, p) < 0) return `a batch with invalid last offset delta ${batch.lastOffsetDelta(b, p)}`
   return undefined
 }
 
@@ -119,23 +119,23 @@ export async function walkFile(
   while (position < range.to) {
     let p = position - chunkPosition
     const left = range.to - position
-    if (left < BATCH_HEADER_BYTES) return { position, fault: `${left} bytes at the end` }
+    if (left < BATCH_HEADER_BYTES) return { position, fault: `an incomplete batch header of ${left} bytes at the end` }
     if (p + BATCH_HEADER_BYTES > chunk.length) {
       chunk = await file.read(position, Math.min(CHUNK_BYTES, left))
       chunkPosition = position
       p = 0
-      if (chunk.length < BATCH_HEADER_BYTES) return { position, fault: `the file ends at ${position + chunk.length}` }
+      if (chunk.length < BATCH_HEADER_BYTES) return { position, fault: `the file ends early, at byte ${position + chunk.length}` }
     }
     const fault = headerFault(chunk, p)
     if (fault !== undefined) return { position, fault }
     const size = batch.batchSize(chunk, p)
-    if (size > left) return { position, fault: `a batch of ${size} bytes where ${left} are left` }
-    if (size > MAX_BATCH_BYTES) return { position, fault: `a batch of ${size} bytes` }
+    if (size > left) return { position, fault: `an incomplete batch (${left} of ${size} bytes)` }
+    if (size > MAX_BATCH_BYTES) return { position, fault: `a batch with an invalid size of ${size} bytes` }
     if (range.whole && p + size > chunk.length) {
       chunk = await file.read(position, Math.min(Math.max(size, CHUNK_BYTES), left))
       chunkPosition = position
       p = 0
-      if (chunk.length < size) return { position, fault: `the file ends at ${position + chunk.length}` }
+      if (chunk.length < size) return { position, fault: `the file ends early, at byte ${position + chunk.length}` }
     }
     if (!visit(chunk, p, position)) return { position, fault: undefined }
     position += size

@@ -31,7 +31,7 @@ export class KeyMap {
 
   /** @param o  bytes: size of the block. loadFactor: largest share of slots in use, below 1. secret: 16 random bytes */
   constructor(o: { bytes: number; loadFactor: number; secret: Buffer }) {
-    assert(o.secret.length === SECRET_BYTES, `a secret of ${o.secret.length} bytes`)
+    assert(o.secret.length === SECRET_BYTES, `the hash secret has ${o.secret.length} bytes, expected ${SECRET_BYTES}`)
     this.#slots = Math.max(2, Math.floor(o.bytes / SLOT_BYTES))
     this.#maxSize = Math.min(this.#slots - 1, Math.max(1, Math.floor(this.#slots * o.loadFactor)))
     const block = new ArrayBuffer(this.#slots * SLOT_BYTES)

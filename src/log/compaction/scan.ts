@@ -65,8 +65,9 @@ export class Scanner {
     let wanted = CHUNK_BYTES
     while (position < to) {
       const chunk = await this.#read(segment, position, Math.min(wanted, to - position))
-      if (segment.cutCount !== cutCount) throw new Interrupted(`${segment.path} was cut`)
-      if (chunk.length < Math.min(wanted, to - position)) throw damage(segment, position, `the file ends at ${position + chunk.length}`)
+      if (segment.cutCount !== cutCount) throw new Interrupted(`${segment.path} was truncated during the read`)
+      if (chunk.length < Math.min(wanted, to - position))
+        throw damage(segment, position, `the file ends early, at byte ${position + chunk.length}`)
       wanted = CHUNK_BYTES
       let p = 0
       while (p + BATCH_HEADER_BYTES <= chunk.length) {
@@ -80,7 +81,7 @@ export class Scanner {
         p += size
         if (this.#examinedBytes() - this.#examinedBefore >= SLICE_BYTES) await this.#giveWay(sliced)
       }
-      if (p === 0 && wanted === CHUNK_BYTES) throw damage(segment, position, `${chunk.length} bytes at the end`)
+      if (p === 0 && wanted === CHUNK_BYTES) throw damage(segment, position, `an incomplete batch header of ${chunk.length} bytes`)
       position += p
       await sliced?.()
       await this.paced(p)
@@ -125,7 +126,7 @@ function checkedSize(segment: Segment, b: Buffer, p: number, { position, to }: {
   if (fault !== undefined) throw damage(segment, position, fault)
   const size = batch.batchSize(b, p)
   if (size > to - position || size > MAX_BATCH_BYTES)
-    throw damage(segment, position, `a batch of ${size} bytes where ${to - position} are left`)
+    throw damage(segment, position, `a batch declares ${size} bytes, with ${to - position} bytes left in the file`)
   return size
 }
 
@@ -136,10 +137,10 @@ function visitOne(segment: Segment, visit: Visit, b: Buffer, p: number, o: { siz
     return visit(b, p, o)
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error
-    throw damage(segment, batch.baseOffset(b, p), error.message)
+    throw new DamagedLogError(`${segment.path} is damaged in the batch at offset ${batch.baseOffset(b, p)}: ${error.message}`)
   }
 }
 
 function damage(segment: Segment, at: number, what: string): DamagedLogError {
-  return new DamagedLogError(`${segment.path} at ${at}: ${what}`)
+  return new DamagedLogError(`${segment.path} is damaged at byte ${at}: ${what}`)
 }

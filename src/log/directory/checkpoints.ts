@@ -332,7 +332,7 @@ export class Checkpoints {
     const write = this.#catalog.write(operations, { sync }).catch((error: Error) => {
       if (!mayBeLeftOut(error)) return this.#fail(error)
       this.#suspended = true
-      this.#logger.log('warn', 'suspended checkpoints', { error })
+      this.#logger.log('warn', 'suspended checkpoints', { error, effect: 'no records are lost, but the next start takes longer' })
     })
     this.#writing = Promise.all([this.#writing, write]).then(() => {})
   }

@@ -37,7 +37,7 @@ export class SetAside {
   async copyEnd(name: string, segments: readonly Segment[], position: number): Promise<string> {
     const heldBytes = await this.sizeBytes()
     if (heldBytes >= this.#maxBytes) {
-      const advice = 'Look at it with `ottla set-aside list`, and free it with `ottla set-aside empty`'
+      const advice = 'Inspect it with `ottla set-aside list`, and clear it with `ottla set-aside empty`'
       throw new EnvError('EDQUOT', `${this.#root} holds ${heldBytes} bytes, and log.set.aside.max.bytes is ${this.#maxBytes}. ${advice}`)
     }
     const parent = await this.#number()
@@ -47,7 +47,7 @@ export class SetAside {
     for (const segment of segments) sizeBytes += (await segment.use(async file => file.size)) - fromOf(segment)
     const { freeBytes } = await this.#disk.space(parentOf(this.#root))
     if (freeBytes < sizeBytes) {
-      throw new EnvError('ENOSPC', `ENOSPC: a copy of ${sizeBytes} bytes to ${folder} is needed, and the disk has ${freeBytes} bytes left`)
+      throw new EnvError('ENOSPC', `ENOSPC: cannot copy ${sizeBytes} bytes to ${folder}: the disk has only ${freeBytes} bytes free`)
     }
     await this.#wholeOrNothing(parent, async () => {
       await this.#disk.makeDirectory(folder)

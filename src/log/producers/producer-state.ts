@@ -293,7 +293,7 @@ function judgeMarker(producer: Producer, it: MarkerBatch, transactionVersion: nu
   if (it.coordinatorEpoch < producer.coordinatorEpoch) {
     return reject(
       TRANSACTION_COORDINATOR_FENCED,
-      `The marker for producer ${it.producerId} has coordinator epoch ${it.coordinatorEpoch}, one of epoch ${producer.coordinatorEpoch} was seen`,
+      `The marker for producer ${it.producerId} has coordinator epoch ${it.coordinatorEpoch}, but the current coordinator epoch is ${producer.coordinatorEpoch}`,
     )
   }
   return APPEND
@@ -302,19 +302,22 @@ function judgeMarker(producer: Producer, it: MarkerBatch, transactionVersion: nu
 function outsideTransaction(producer: Producer): Judgement {
   return reject(
     INVALID_TXN_STATE,
-    `Producer ${producer.producerId} has a transaction open from offset ${producer.transactionFirstOffset}, the batch is not part of it`,
+    `Producer ${producer.producerId} sent a non-transactional batch while its transaction from offset ${producer.transactionFirstOffset} is still open`,
   )
 }
 
 function fenced(producer: Producer, it: ProducerBatch): Judgement {
-  return reject(INVALID_PRODUCER_EPOCH, `Producer ${it.producerId} has epoch ${producer.epoch}, the batch has ${it.producerEpoch}`)
+  return reject(
+    INVALID_PRODUCER_EPOCH,
+    `Producer ${it.producerId} sent stale epoch ${it.producerEpoch}; its current epoch is ${producer.epoch}`,
+  )
 }
 
 function outOfOrder(producer: Producer, it: DataBatch, expected: number): Judgement {
-  const where = it.producerEpoch === producer.epoch ? '' : `, the first of its epoch ${it.producerEpoch}`
+  const where = it.producerEpoch === producer.epoch ? '' : ` at the start of producer epoch ${it.producerEpoch}`
   return reject(
     OUT_OF_ORDER_SEQUENCE_NUMBER,
-    `Producer ${it.producerId} sent sequence ${it.firstSequence}, expected is ${expected}${where}`,
+    `Producer ${it.producerId} sent sequence ${it.firstSequence}, but the broker expected ${expected}${where}`,
   )
 }
 

@@ -21,7 +21,8 @@ export async function readCold(log: LogState, bounds: ReadBounds): Promise<LogSl
   } catch (error) {
     // The reader asks again, and gets the remote copy. An empty slice would say that compaction has removed the records.
     const isRemote = log.logStartOffset <= bounds.offset && bounds.offset < log.localStartOffset
-    if (isRemote && isMissing(error)) throw new KafkaError(KAFKA_STORAGE_ERROR, 'The segment has just left the disk')
+    if (isRemote && isMissing(error))
+      throw new KafkaError(KAFKA_STORAGE_ERROR, 'The segment moved to remote storage during the read: retry the fetch')
     throw error
   }
 }
@@ -107,7 +108,7 @@ function readAhead(log: LogState, o: ReadBounds, { segment, position }: ReadCurs
     const slice = await readSoundly(log, segment, o, position)
     if (segment.cutCount === cutCount) return slice
     releaseAll(slice.bufferRefs ?? [])
-    throw new DamagedLogError(`${segment.path} was cut`)
+    throw new DamagedLogError(`${segment.path} was truncated during the read`)
   })
 }
 

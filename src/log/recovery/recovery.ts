@@ -211,7 +211,7 @@ class Recovery {
     if (this.#checkpoint !== undefined) this.#sizes = await this.#sizesOf(bases.map(base => this.#directory.segment(base)))
     let expected = bases[0] ?? this.#state.localStartOffset
     if (expected > this.#state.localStartOffset) {
-      this.#lost = `the first segment starts at offset ${expected}, the log at ${this.#state.localStartOffset}`
+      this.#lost = `the first segment starts at offset ${expected}, but the log should start at ${this.#state.localStartOffset}`
       this.#state.localStartOffset = expected
       this.#state.marks.add('startLost')
     }
@@ -222,14 +222,15 @@ class Recovery {
       if (this.#damage !== undefined) continue
       // Compaction leaves gaps only within segments. A gap between two segments means that the first one lost its end.
       if (base !== expected) {
-        this.#damage = { segment, position: 0, offset: expected, reason: `the segment starts at offset ${base}, ${expected} was expected` }
+        this.#damage = { segment, position: 0, offset: expected, reason: `the segment starts at offset ${base}, expected ${expected}` }
         continue
       }
       await this.#openSegment(segment, closed.get(base), bases[i + 1])
       expected = segment.endOffset
     }
     const flushed = this.#flushedTo
-    if (this.#damage === undefined && expected < flushed) this.#lost ??= `the log ends at offset ${expected}, ${flushed} was flushed`
+    if (this.#damage === undefined && expected < flushed)
+      this.#lost ??= `the log ends at offset ${expected}, but was flushed up to ${flushed}`
     return this.#judge(names.length === 0)
   }
 
@@ -242,7 +243,8 @@ class Recovery {
       return finishSwaps(directory.disk, directory.path, directory.fileNames ?? [])
     }
     if (found === 'foreign') await directory.setAsideFolder()
-    if (this.#state.marks.has('created')) this.#lost = `the folder is ${found}`
+    if (this.#state.marks.has('created'))
+      this.#lost = found === 'missing' ? 'the folder is missing' : 'the folder does not have the id of this topic'
     return []
   }
 
@@ -305,16 +307,16 @@ class Recovery {
     this.#producers?.replicatedUpTo(this.#highWatermark)
     if (hasUnknownAborts) segment.aborted.restore({ count: UNKNOWN_COUNT, endOffset: segment.endOffset })
     let reason = walk.fault
-    if (isShort) reason ??= `the segment has ${fileSize} bytes, ${knownBytes} were flushed`
+    if (isShort) reason ??= `the segment has ${fileSize} bytes, but ${knownBytes} were flushed`
     if (reason !== undefined) this.#damage ??= { segment, position: walk.position, offset: segment.endOffset, reason }
   }
 
   #batchFault(segment: Segment, b: Buffer, p: number): string | undefined {
     const baseOffset = batch.baseOffset(b, p)
     const isNext = baseOffset === segment.endOffset || (baseOffset > segment.endOffset && this.#state.marks.has('gaps'))
-    if (!isNext) return `offset ${baseOffset} where ${segment.endOffset} was expected`
+    if (!isNext) return `found offset ${baseOffset} where ${segment.endOffset} was expected`
     if (!batch.crcIsValid(b, p)) return `the batch at offset ${baseOffset} has a wrong checksum`
-    if (!segment.canHold(batch.lastOffset(b, p))) return `offset ${baseOffset} is too far from the segment's first`
+    if (!segment.canHold(batch.lastOffset(b, p))) return `offset ${baseOffset} is too far beyond the segment's base offset`
     return this.#epochFault(b, p)
   }
 
@@ -331,10 +333,10 @@ class Recovery {
     const nextEpoch = next + BATCH_HEADER_BYTES <= b.length && headerFault(b, next) === undefined ? batch.leaderEpoch(b, next) : epoch
     const goesBack = nextEpoch >= known && nextEpoch < epoch
     if (epoch >= this.#epochs.latestEpoch && epoch <= this.#maxLeaderEpoch && !goesBack) return undefined
-    const fault = `the batch at offset ${batch.baseOffset(b, p)} is of leader epoch ${epoch}`
+    const fault = `the batch at offset ${batch.baseOffset(b, p)} has leader epoch ${epoch}`
     if (!goesBack && epoch > this.#maxLeaderEpoch && epoch <= this.#maxLeaderEpoch + MAX_LOST_EPOCHS)
-      this.#lost ??= `${fault} and intact, but the metadata end at epoch ${this.#maxLeaderEpoch}: they have lost changes, or are an old copy`
-    return `${fault}, not ${known}`
+      this.#lost ??= `${fault} and is intact, but the latest epoch in the metadata is ${this.#maxLeaderEpoch}: the metadata has lost changes, or is an old copy`
+    return `${fault}, expected ${known}`
   }
 
   /** Batches below the local start may be deleted ones, whose epochs are not kept. */
@@ -365,7 +367,11 @@ class Recovery {
     else if (nothingThere) verdict = 'new'
     if (this.#lost !== undefined) verdict = 'corrupt'
     const place = damage && { segment: damage.segment.baseOffset, position: damage.position, bytes: bytesBehind }
-    const fields = { ...this.#directory.name, reason: this.#lost ?? damage?.reason ?? 'its end is missing', ...place }
+    const fields = {
+      ...this.#directory.name,
+      reason: this.#lost ?? damage?.reason ?? 'the log ends below its last high watermark',
+      ...place,
+    }
     const isDoubtful = verdict !== 'corrupt' && (await this.#mayLackAcknowledged())
     if (verdict === 'corrupt') {
       this.#directory.logger.log('error', 'found a corrupt log', fields)

@@ -94,7 +94,7 @@ export async function setAsideLog(log: LogState, to: string): Promise<void> {
 export async function emptyLog(log: LogState, offset: number): Promise<void> {
   const { directory, checkpoints, segments, localStartOffset, logEndOffset } = log
   const goesBack = offset < logEndOffset
-  assert(!goesBack || localStartOffset === logEndOffset, `a new start at ${offset}, the log holds records up to ${logEndOffset}`)
+  assert(!goesBack || localStartOffset === logEndOffset, `cannot restart the log at ${offset}: it has records up to ${logEndOffset}`)
   await atRest(log)
   // First: files that a crash leaves behind then lie below the log start, and the next open deletes them.
   if (!goesBack) await directory.durable.setLogStartOffset(offset)

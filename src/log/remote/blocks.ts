@@ -37,7 +37,7 @@ export function blockAt(segment: SegmentBounds, index: readonly BatchPosition[],
  * @returns the batches within the block's offsets, or the fault
  */
 export function checkBlock(bytes: Buffer, place: BlockPlace, epochs: { epochAt(offset: number): number }): Buffer | string {
-  if (bytes.length !== place.sizeBytes) return `it has ${bytes.length} bytes at position ${place.position}, not ${place.sizeBytes}`
+  if (bytes.length !== place.sizeBytes) return `read ${bytes.length} bytes at position ${place.position}, expected ${place.sizeBytes}`
   let [start, end] = [0, 0]
   let [firstOffset, nextOffset, offsetCount] = [Number.POSITIVE_INFINITY, 0, 0]
   for (let p = 0; p < bytes.length; p += batch.batchSize(bytes, p)) {
@@ -54,7 +54,7 @@ export function checkBlock(bytes: Buffer, place: BlockPlace, epochs: { epochAt(o
     }
     offsetCount += nextOffset - Math.max(baseOffset, place.startOffset)
     const [epoch, expected] = [batch.leaderEpoch(bytes, p), epochs.epochAt(nextOffset - 1)]
-    if (expected >= 0 && epoch !== expected) return `its batch at offset ${baseOffset} is of leader epoch ${epoch}, not ${expected}`
+    if (expected >= 0 && epoch !== expected) return `its batch at offset ${baseOffset} has leader epoch ${epoch}, expected ${expected}`
   }
   const hasOutside = firstOffset < place.startOffset || nextOffset > place.endOffset
   const hasGap = offsetCount < place.endOffset - place.startOffset
@@ -62,10 +62,10 @@ export function checkBlock(bytes: Buffer, place: BlockPlace, epochs: { epochAt(o
 }
 
 function batchFault(bytes: Buffer, p: number, leastOffset: number): string | undefined {
-  if (p + BATCH_HEADER_BYTES > bytes.length) return 'half a batch'
+  if (p + BATCH_HEADER_BYTES > bytes.length) return 'an incomplete batch'
   const fault = headerFault(bytes, p)
   if (fault !== undefined) return fault
-  if (p + batch.batchSize(bytes, p) > bytes.length) return 'half a batch'
+  if (p + batch.batchSize(bytes, p) > bytes.length) return 'an incomplete batch'
   if (!batch.crcIsValid(bytes, p)) return 'a batch with a wrong checksum'
   return batch.baseOffset(bytes, p) < leastOffset ? `offset ${batch.baseOffset(bytes, p)} after ${leastOffset - 1}` : undefined
 }

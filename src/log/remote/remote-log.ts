@@ -254,7 +254,7 @@ export class RemoteLog {
   segmentAt(offset: number): RemoteSegment {
     const segment = holderOf(this.segments, offset)
     if (segment !== undefined) return segment
-    const error = new EnvError('ENOENT', `no copy of offset ${offset} is known so far`)
+    const error = new EnvError('ENOENT', `no remote segment with offset ${offset} is known yet`)
     throw this.#world.source.isLoading === true ? this.#storageError(error) : this.#errorOf(error)
   }
 

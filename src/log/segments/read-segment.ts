@@ -69,11 +69,13 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
       if (!isShort && segment.cutCount === cutCount) return { bytes, bufferRef }
       bufferRef?.release()
       throw new DamagedLogError(
-        isShort ? `${segment.path} ends at ${position + bytes.length}, ${to} bytes were written` : `${segment.path} was cut`,
+        isShort
+          ? `${segment.path} ends at byte ${position + bytes.length}, but ${to} bytes were written`
+          : `${segment.path} was truncated during the read`,
       )
     }
     while (position < to) {
-      if (to - position < BATCH_HEADER_BYTES) throw new DamagedLogError(`${segment.path} holds half a batch at ${position}`)
+      if (to - position < BATCH_HEADER_BYTES) throw new DamagedLogError(`${segment.path} has an incomplete batch at byte ${position}`)
       const chunk = await readAt(Math.min(wantedBytes, to - position))
       const step = nextStep(chunk.bytes, o, { isHint: from === position && position > 0 && !exact, path: segment.path, position })
       if (step.type === 'slice') {
@@ -88,7 +90,7 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
         continue
       }
       // The batch that holds the offset lies at `position`, and is too large for the chunk.
-      if (step.sizeBytes > to - position) throw new DamagedLogError(`${segment.path} holds half a batch at ${position}`)
+      if (step.sizeBytes > to - position) throw new DamagedLogError(`${segment.path} has an incomplete batch at byte ${position}`)
       const whole = await readAt(step.sizeBytes)
       return sliceOf(whole, batch.lastOffset(whole.bytes, 0) + 1, position + step.sizeBytes)
     }
@@ -125,7 +127,7 @@ type Step =
 /** Decides how to go on after a chunk was read. @throws DamagedLogError */
 function nextStep(chunk: Buffer, o: ReadBounds, at: { isHint: boolean; path: string; position: number }): Step {
   if (at.isHint && headerFault(chunk, 0) === undefined && batch.baseOffset(chunk, 0) > o.offset) {
-    throw new DamagedLogError(`${at.path} holds offset ${batch.baseOffset(chunk, 0)} at ${at.position}`)
+    throw new DamagedLogError(`${at.path} has offset ${batch.baseOffset(chunk, 0)} at byte ${at.position}, expected at most ${o.offset}`)
   }
   const cut = cutWholeBatches(chunk, o)
   if (o.hasGaps === false) checkOrder(chunk, cut.start, { offset: o.offset, path: at.path })
@@ -181,16 +183,16 @@ export async function walkSegment(
     )
   let walk = await from(hint)
   if (walk.fault !== undefined && !visited && hint > 0) walk = await from(0)
-  if (walk.fault !== undefined) throw new DamagedLogError(`${segment.path} at ${walk.position}: ${walk.fault}`)
+  if (walk.fault !== undefined) throw new DamagedLogError(`${segment.path} is damaged at byte ${walk.position}: ${walk.fault}`)
 }
 
 /** Reads one batch and checks its checksum. @throws DamagedLogError, KafkaError KAFKA_STORAGE_ERROR when the segment was cut meanwhile */
 export async function readBatch(segment: Segment, position: number, size: number): Promise<Buffer> {
   const { cutCount } = segment
   const bytes = await segment.use(file => file.read(position, size))
-  if (segment.cutCount !== cutCount) throw new KafkaError(KAFKA_STORAGE_ERROR, `${segment.path} was cut`)
+  if (segment.cutCount !== cutCount) throw new KafkaError(KAFKA_STORAGE_ERROR, `${segment.path} was truncated during the read`)
   if (bytes.length < size)
-    throw new DamagedLogError(`${segment.path} ends at ${position + bytes.length}, ${segment.writtenBytes} bytes were written`)
+    throw new DamagedLogError(`${segment.path} ends at byte ${position + bytes.length}, but ${segment.writtenBytes} bytes were written`)
   if (!batch.crcIsValid(bytes, 0)) throw new DamagedLogError(`the batch at offset ${batch.baseOffset(bytes, 0)} has a wrong checksum`)
   return bytes
 }

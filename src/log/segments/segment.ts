@@ -250,7 +250,7 @@ export class Segment {
 
   /** Closes the file of an idle segment and frees its index. The next use opens it again. */
   async release(): Promise<void> {
-    assert(this.idle, `${this.path} is in use`)
+    assert(this.idle, `cannot close ${this.path}: it is still in use`)
     const file = this.#file
     this.#file = undefined
     this.#forgetIndex()

@@ -49,7 +49,7 @@ export class LeaderEpochs {
    * @returns whether the entries changed
    */
   assign(epoch: number, startOffset: number): boolean {
-    assert(epoch >= 0 && startOffset >= 0, `leader epoch ${epoch} at offset ${startOffset}`)
+    assert(epoch >= 0 && startOffset >= 0, `leader epoch ${epoch} and its start offset ${startOffset} must not be negative`)
     const latest = this.#entries.at(-1)
     if (latest !== undefined && latest.epoch === epoch && startOffset >= latest.startOffset) return false
     let kept = this.#entries.length
@@ -67,7 +67,7 @@ export class LeaderEpochs {
    */
   endOffsetFor(epoch: number): EpochEnd {
     const log = this.#log
-    assert(log !== undefined, 'the end of an epoch is asked of no log')
+    assert(log !== undefined, 'endOffsetFor() was called before follow()')
     if (epoch === -1 || epoch > this.latestEpoch) return UNKNOWN
     if (epoch === this.latestEpoch) return { epoch, endOffset: log.logEndOffset }
     const next = this.#entries.findIndex(entry => entry.epoch > epoch)

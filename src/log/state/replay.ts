@@ -66,5 +66,5 @@ export async function replaySegment(
       return true
     }),
   )
-  if (walk.fault !== undefined) throw new DamagedLogError(`${segment.path} at ${walk.position}: ${walk.fault}`)
+  if (walk.fault !== undefined) throw new DamagedLogError(`${segment.path} is damaged at byte ${walk.position}: ${walk.fault}`)
 }

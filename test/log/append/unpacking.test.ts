@@ -64,7 +64,7 @@ test('max.decompressed.message.bytes limits each record of a compressed batch, w
   expect(validateBatch(batchOf(1000, CODEC_GZIP), config, CLIENT)).toMatchObject({ ok: true })
   expect(validateBatch(batchOf(1001, CODEC_GZIP), config, CLIENT)).toMatchObject({
     errorCode: INVALID_RECORD,
-    errorMessage: 'Record 0 has 1001 bytes uncompressed, the topic takes at most 1000 (max.decompressed.message.bytes)',
+    errorMessage: 'Record 0 has 1001 bytes uncompressed, but the topic allows at most 1000 (max.decompressed.message.bytes)',
   })
   expect(validateBatch(batchOf(1001, CODEC_NONE), config, CLIENT)).toMatchObject({ ok: true })
 })

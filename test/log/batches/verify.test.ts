@@ -20,7 +20,7 @@ function sliceOf(...batches: Buffer[]) {
   return { chunks: [Buffer.concat(batches)], sizeBytes: batches.reduce((sum, b) => sum + b.length, 0), nextOffset: 10 + batches.length }
 }
 
-test('a sound slice is returned as it is', () => {
+test('a valid slice is returned as it is', () => {
   const slice = sliceOf(stored(10), stored(11))
   expect(soundPart(slice, 10, LOG)).toBe(slice)
 })
@@ -34,13 +34,17 @@ test('a batch with any flipped bit is never returned, but the batches before it 
       const second = stored(11)
       second[at]! ^= 1 << bit
       expect(() => soundPart(sliceOf(second), 11, LOG), `byte ${at}`).toThrow(DamagedLogError)
-      expect(soundPart(sliceOf(first, second), 10, LOG), `byte ${at}`).toEqual({ chunks: [first], sizeBytes: first.length, nextOffset: 11 })
+      expect(soundPart(sliceOf(first, second), 10, LOG), `byte ${at}`).toEqual({
+        chunks: [first],
+        sizeBytes: first.length,
+        nextOffset: 11,
+      })
     }
   }
 })
 
 test('a gap between batches is damage, unless the log may have gaps', () => {
-  expect(() => soundPart(sliceOf(stored(12)), 10, LOG)).toThrow(/begins at 12/)
+  expect(() => soundPart(sliceOf(stored(12)), 10, LOG)).toThrow(/found base offset 12/)
   const slice = sliceOf(stored(12))
   expect(soundPart(slice, 10, { ...LOG, hasGaps: true })).toBe(slice)
 })

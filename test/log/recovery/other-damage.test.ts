@@ -63,7 +63,7 @@ test('intact batches of an epoch that the metadata do not know are set aside, an
     await lab.open()
     expect([lab.verdict, lab.log.logEndOffset]).toEqual(['corrupt', 3])
     expect(await intactSetAside(lab)).toEqual([{ count: 4, firstOffset: 3, lastOffset: 6 }])
-    expect(said(lab, 'error')).toEqual([expect.stringContaining('intact, but the metadata end at epoch 0')])
+    expect(said(lab, 'error')).toEqual([expect.stringContaining('intact, but the latest epoch in the metadata is 0')])
   }))
 
 test('a log that ends below its stored high watermark says so, and may lack acknowledged records', () =>

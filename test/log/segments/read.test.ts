@@ -263,7 +263,7 @@ describe('a follower', () => {
       await lab.acked()
       const { chunks } = await lab.log.read({ offset: 0, maxBytes: 1000, ...EVERYTHING })
       const bytes = Buffer.concat(chunks)
-      expect(() => lab.log.appendAsFollower(bytes)).toThrow('the log ends at 2')
+      expect(() => lab.log.appendAsFollower(bytes)).toThrow('below the log end offset 2')
       const next = Buffer.from(bytes.subarray(bytes.length / 2))
       batch.setBaseOffset(next, 0, 2)
       expect(() => lab.log.appendAsFollower(next.subarray(0, next.length - 1))).toThrow('damaged')
