@@ -2,7 +2,7 @@
 
 import { sleep } from '../../src/env/env.ts'
 import type { SimWorld } from '../../src/env/virtual/world.ts'
-import { findStored } from '../../src/log/append/producer-answers.ts'
+import { findStored } from '../../src/log/append/duplicates.ts'
 import type { PartitionImage } from '../../src/metadata/image/image.ts'
 import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
 import type { PartitionTrouble } from '../plan.ts'

@@ -27,9 +27,9 @@ import type { RemoteStorage } from './remote/remote-storage.ts'
 import {
   Catalog,
   type CatalogContents,
+  isIgnorableIndexError,
   isUnreadable,
   loadCatalogs,
-  mayBeLeftOut,
   noCatalog,
   type StoredHighWatermark,
 } from './segments/catalog.ts'
@@ -110,7 +110,7 @@ const MAX_LEADER_EPOCH = 2 ** 31 - 1
 /** A synced write of this key makes everything before it in the index database durable. */
 const CLOSED_KEY = Buffer.from('closed')
 /** This key never exists. A synced delete of it makes all earlier writes to `meta` durable. */
-const FORGOTTEN_KEY = Buffer.from('forgotten')
+const SYNC_KEY = Buffer.from('forgotten')
 
 export class LogStore {
   readonly #env: Env
@@ -208,7 +208,7 @@ export class LogStore {
   openPartition(p: PartitionOptions): Promise<OpenedPartition> {
     const folderName = this.#folders.of(p)
     this.#folders.reserve(folderName)
-    return this.#oneByOne(folderName, async () => {
+    return this.#withFolderLock(folderName, async () => {
       // The folder still belongs to a deleted topic of the same name. A later `deletePartition` for that topic finds it done.
       const old = this.#openIn.get(folderName)
       if (old !== undefined) await this.#delete(old)
@@ -223,11 +223,11 @@ export class LogStore {
    * After a NoSpaceToOpenError the opening is repeated, with the verdict that it would have had.
    */
   reopenDamaged(p: PartitionOptions): Promise<OpenedPartition> {
-    return this.#oneByOne(this.#folders.of(p), async () => {
+    return this.#withFolderLock(this.#folders.of(p), async () => {
       const log = this.#logs.get(keyOf(p.topicId, p.partition))
       if (log !== undefined) {
         await log.abandon()
-        await this.#directory(p, true).distrust(log.localStartOffset)
+        await this.#directory(p, true).markDamaged(log.localStartOffset)
       }
       const id = logId(p.topicId, p.partition)
       const key = id.toString('hex')
@@ -243,7 +243,7 @@ export class LogStore {
     const folderName = this.#folders.of(p)
     const directory = this.#directory(p, this.#folders.has(folderName))
     const fail = (error: Error) => this.#fail(error)
-    const world = {
+    const shared = {
       env: this.#env,
       hotTails: this.#hotTails,
       readAheads: this.#readAheads,
@@ -262,7 +262,7 @@ export class LogStore {
     const clean = this.#o.clean && !wasOpen
     const maxLeaderEpoch = p.leaderEpoch ?? MAX_LEADER_EPOCH
     const o = { config, clean, maxLeaderEpoch, onProgress, onDamage, isAwaited, contents, state, remote: this.#o.remote }
-    const opened = await PartitionLog.open(world, directory, o).catch((error: Error) => {
+    const opened = await PartitionLog.open(shared, directory, o).catch((error: Error) => {
       if (!this.#openIn.has(folderName)) this.#openIn.set(folderName, { ...p, abandon: () => Promise.resolve() })
       if (!isFullDisk(error)) throw error
       // Without these entries the next opening would not know what was flushed, and take damaged records for a torn end.
@@ -287,7 +287,7 @@ export class LogStore {
     if (log === undefined) return this.#forget(topicId, partition)
     this.#logs.delete(key)
     const folderName = this.#folders.of(log)
-    await this.#oneByOne(folderName, async () => {
+    await this.#withFolderLock(folderName, async () => {
       const isOwner = this.#openIn.get(folderName) === log
       await this.#delete(log)
       if (isOwner) this.#folders.release(folderName)
@@ -321,7 +321,7 @@ export class LogStore {
       await new Catalog(this.#index, id).clear()
     }
     for (const name of this.#folders.all().filter(folder => o.expected?.has(folder) !== true)) {
-      await this.#oneByOne(name, async () => {
+      await this.#withFolderLock(name, async () => {
         // Meanwhile a new log may have taken the name. It has set aside the old folder, and may be deleted by now.
         if (this.#openIn.has(name) || !this.#folders.has(name)) return
         const directory = `${this.#logsDirectory}/${name}`
@@ -371,7 +371,7 @@ export class LogStore {
     try {
       await this.#index.batch([{ type: 'put', key: CLOSED_KEY, value: Buffer.alloc(0) }], { sync: true })
     } catch (error) {
-      if (!mayBeLeftOut(error)) throw error
+      if (!isIgnorableIndexError(error)) throw error
       this.#env.logger.log('warn', 'closed without the newest index', {
         error,
         effect: 'no records are lost, but the next start takes longer',
@@ -440,7 +440,7 @@ export class LogStore {
    * new name shows that the entries in `meta` belong to the new log.
    */
   async #noteForgotten(path: string): Promise<string> {
-    await this.#o.meta.batch([{ type: 'delete', key: FORGOTTEN_KEY }], { sync: true })
+    await this.#o.meta.batch([{ type: 'delete', key: SYNC_KEY }], { sync: true })
     const forgotten = `${path}.${this.#deletedCount++}`
     await this.#env.disk.rename(path, forgotten)
     await this.#env.disk.syncDirectory(this.#deletedDirectory)
@@ -463,7 +463,7 @@ export class LogStore {
     }
   }
 
-  async #oneByOne<T>(folderName: string, work: () => Promise<T>): Promise<T> {
+  async #withFolderLock<T>(folderName: string, work: () => Promise<T>): Promise<T> {
     const before = this.#byFolder.get(folderName) ?? Promise.resolve()
     const result = before.then(work)
     const settled = result.catch(() => {})

@@ -20,21 +20,21 @@ import { encodeProducers } from './producers/producer-snapshot.ts'
 import type { ProducerState } from './producers/producer-state.ts'
 import { abortedWithin, type ReadRange } from './reading/aborted-transactions.ts'
 import { forgetCursors, readCold } from './reading/cold-reader.ts'
-import { guarded } from './reading/read-guard.ts'
+import { guardedRead } from './reading/read-guard.ts'
 import type { TimestampedOffset } from './reading/time-lookup.ts'
 import { type LoadedLog, type RecoveredLog, type RecoveryOptions, recoverLog, type Verdict } from './recovery/recovery.ts'
-import { cutLog, emptyLog, keepTail, setAsideLog } from './recovery/truncation.ts'
+import { emptyLog, setAsideLog, setAsideTail, truncateLog } from './recovery/truncation.ts'
 import type { RemoteStorage } from './remote/remote-storage.ts'
 import type { RetainedSegment } from './retention.ts'
 import { deleteBelowStart, deleteExpired, forgetExpiredProducers, moveStart } from './retention.ts'
 import type { AbortedTransaction } from './segments/aborted-index.ts'
 import { HotTail, type IsAwaited } from './segments/hot-tail.ts'
-import { openWriter, rested, stopWriter } from './segments/write-queue.ts'
+import { diskIdle, openWriter, stopWriter } from './segments/write-queue.ts'
 import { ackableOffset, configureFlush, flushedOffset } from './state/ackable.ts'
 import { LeaderEpochs } from './state/epochs.ts'
-import { alone, aloneAtRest } from './state/exclusive.ts'
-import { failLog, isOver } from './state/failure.ts'
-import { type LogListener, type LogState, type LogWorld, sizeOfLog } from './state/state.ts'
+import { runExclusive, runExclusiveAfterWrites } from './state/exclusive.ts'
+import { failLog, isStopped } from './state/failure.ts'
+import { type LogListener, type LogState, type SharedLogResources, sizeOfLog } from './state/state.ts'
 import { epochsStored, noteEpoch } from './state/stored-epochs.ts'
 import { LogTiers } from './tiers.ts'
 
@@ -67,18 +67,18 @@ export class PartitionLog {
   #movingStartTo = 0
 
   static async open(
-    world: LogWorld,
+    shared: SharedLogResources,
     directory: LogDirectory,
     o: LoadedLog & RecoveryOptions & LogSettings & LogEvents,
   ): Promise<{ log: PartitionLog; verdict: Verdict; loose: boolean }> {
     const recovered = await recoverLog(directory, o.config, o)
-    const log = new PartitionLog(world, directory, recovered, o)
+    const log = new PartitionLog(shared, directory, recovered, o)
     return { log, verdict: recovered.verdict, loose: recovered.state.marks.has('loose') }
   }
 
-  private constructor(world: LogWorld, directory: LogDirectory, recovered: RecoveredLog, o: LogSettings & LogEvents) {
+  private constructor(shared: SharedLogResources, directory: LogDirectory, recovered: RecoveredLog, o: LogSettings & LogEvents) {
     const listener = { progressed: () => o.onProgress(this), damaged: (error: Error) => o.onDamage?.(this, error) }
-    this.#log = openState(recovered, { world, directory, config: o.config, isAwaited: o.isAwaited, listener })
+    this.#log = openState(recovered, { shared, directory, config: o.config, isAwaited: o.isAwaited, listener })
     this.topic = directory.topic
     this.topicId = directory.topicId
     this.partition = directory.partition
@@ -138,8 +138,8 @@ export class PartitionLog {
   }
 
   /** Bytes that a cut has taken out of the log, and whose files may still be on the disk. */
-  get leavingBytes(): number {
-    return this.#log.bytesBeforeCut === 0 ? 0 : Math.max(0, this.#log.bytesBeforeCut - this.sizeBytes)
+  get pendingDeleteBytes(): number {
+    return this.#log.bytesBeforeTruncation === 0 ? 0 : Math.max(0, this.#log.bytesBeforeTruncation - this.sizeBytes)
   }
 
   get folderName(): string {
@@ -255,7 +255,7 @@ export class PartitionLog {
     const bounds = endOffset === o.endOffset ? o : { ...o, endOffset }
     if (o.offset < log.localStartOffset) return this.#readRemote(bounds)
     if (hotTail.holds(o.offset)) return hotTail.noteRead(hotTail.read(bounds), flushedOffset(log))
-    return guarded(log, async () => hotTail.noteRead(await readCold(log, bounds), flushedOffset(log)))
+    return guardedRead(log, async () => hotTail.noteRead(await readCold(log, bounds), flushedOffset(log)))
   }
 
   #readRemote(o: ReadBounds): LogSlice | Promise<LogSlice> {
@@ -295,7 +295,7 @@ export class PartitionLog {
    */
   setLogStartOffset(offset: number): Promise<void> {
     this.#movingStartTo = Math.max(this.#movingStartTo, offset)
-    const moved = alone(this.#log, () => moveStart(this.#log, offset))
+    const moved = runExclusive(this.#log, () => moveStart(this.#log, offset))
     const ended = () => {
       if (this.#movingStartTo === offset) this.#movingStartTo = 0
     }
@@ -306,7 +306,7 @@ export class PartitionLog {
   /** Closes the active segment if it has records below `offset`. When it settles, the segment can be archived or compacted. */
   closeSegmentBelow(offset: number): Promise<void> {
     const log = this.#log
-    return alone(log, async () => {
+    return runExclusive(log, async () => {
       const active = log.segments.at(-1)
       if (active === undefined || active.sizeBytes === 0 || active.baseOffset >= offset || log.refusal !== undefined) return
       closeActive(log)
@@ -316,16 +316,16 @@ export class PartitionLog {
 
   /** Deletes the segments that are past their retention, and forgets expired producers. @returns the number of deleted segments */
   deleteExpiredSegments(highWatermark: number, nowMs: number): Promise<number> {
-    return alone(this.#log, () => deleteExpired(this.#log, { highWatermark, nowMs, remote: this.tiers.remoteSegments }))
+    return runExclusive(this.#log, () => deleteExpired(this.#log, { highWatermark, nowMs, remote: this.tiers.remoteSegments }))
   }
 
   forgetExpiredProducers(nowMs: number): Promise<void> {
-    return alone(this.#log, async () => forgetExpiredProducers(this.#log, nowMs))
+    return runExclusive(this.#log, async () => forgetExpiredProducers(this.#log, nowMs))
   }
 
   /** Deletes the segments whose records are all below the log start, however young. @returns the number of deleted segments */
   deleteSegmentsBelowStart(highWatermark: number): Promise<number> {
-    return alone(this.#log, () => deleteBelowStart(this.#log, highWatermark))
+    return runExclusive(this.#log, () => deleteBelowStart(this.#log, highWatermark))
   }
 
   /**
@@ -334,23 +334,23 @@ export class PartitionLog {
    */
   truncateTo(offset: number): Promise<void> {
     const log = this.#log
-    return aloneAtRest(log, () => (this.tiers.cutsRemote(offset) ? this.tiers.empty() : cutLog(log, offset)))
+    return runExclusiveAfterWrites(log, () => (this.tiers.truncatesRemote(offset) ? this.tiers.empty() : truncateLog(log, offset)))
   }
 
   /**
    * Copies the records that `truncateTo` would remove.
    * @returns the folder of the copy; or the error of a full disk, and nothing is kept
    */
-  keepTail(offset: number): Promise<string | EnvError> {
-    return aloneAtRest(this.#log, () => keepTail(this.#log, offset))
+  setAsideTail(offset: number): Promise<string | EnvError> {
+    return runExclusiveAfterWrites(this.#log, () => setAsideTail(this.#log, offset))
   }
 
   /**
    * Removes all records: the log then begins at `offset`. This offset lies after the log's end, or also before it when the log is empty.
    * Nothing may be appended meanwhile.
    */
-  startAnewAt(offset: number): Promise<void> {
-    return aloneAtRest(this.#log, () => emptyLog(this.#log, offset)).then(() => this.tiers.forgetRemote())
+  truncateFullyAndStartAt(offset: number): Promise<void> {
+    return runExclusiveAfterWrites(this.#log, () => emptyLog(this.#log, offset)).then(() => this.tiers.forgetRemote())
   }
 
   /**
@@ -363,7 +363,7 @@ export class PartitionLog {
     const log = this.#log
     if (log.hasLostStart && o.follows === true) {
       const to = await log.directory.setAside.makeFolder(log.directory.folderName)
-      await aloneAtRest(log, () => setAsideLog(log, to))
+      await runExclusiveAfterWrites(log, () => setAsideLog(log, to))
       this.tiers.forgetRemote()
     }
     log.hasLostStart = false
@@ -381,15 +381,15 @@ export class PartitionLog {
   async close(): Promise<void> {
     const log = this.#log
     await this.compaction.stop()
-    return aloneAtRest(log, async () => {
+    return runExclusiveAfterWrites(log, async () => {
       if (log.phase === 'closed') return
-      const hasFailed = isOver(log)
+      const hasFailed = isStopped(log)
       log.refusal ??= new Error('the log is closed')
       if (!hasFailed) {
         await flush(log)
         await epochsStored(log)
         const active = log.segments.at(-1) ?? log.directory.segment(log.logEndOffset)
-        if (log.isNamed && !log.epochWrites.hasFailed) await log.checkpoints.close(active, encodeProducers(log.producers))
+        if (log.isCreated && !log.epochWrites.hasFailed) await log.checkpoints.close(active, encodeProducers(log.producers))
       }
       await this.#closeFiles()
     })
@@ -402,8 +402,8 @@ export class PartitionLog {
     log.refusal ??= withoutStack(() => new KafkaError(KAFKA_STORAGE_ERROR, 'The log is deleted'))
     stopWriter(log.writer, log.refusal)
     await this.compaction.stop()
-    return alone(log, async () => {
-      await rested(log.writer)
+    return runExclusive(log, async () => {
+      await diskIdle(log.writer)
       await this.#closeFiles()
     })
   }
@@ -411,7 +411,7 @@ export class PartitionLog {
   async #closeFiles(): Promise<void> {
     const log = this.#log
     log.phase = 'closed'
-    log.world.producers.drop(log.producers)
+    log.shared.producers.drop(log.producers)
     stopWriter(
       log.writer,
       withoutStack(() => new Error('the log is closed')),
@@ -427,35 +427,35 @@ export class PartitionLog {
 
 function openState(
   recovered: RecoveredLog,
-  o: { world: LogWorld; directory: LogDirectory; config: LogConfig; isAwaited: LogEvents['isAwaited']; listener: LogListener },
+  o: { shared: SharedLogResources; directory: LogDirectory; config: LogConfig; isAwaited: LogEvents['isAwaited']; listener: LogListener },
 ): LogState {
-  const { world, directory, config, listener } = o
+  const { shared, directory, config, listener } = o
   const { state, segments, producers, endOffset } = recovered
-  const { env } = world
+  const { env } = shared
   const isLoose = state.marks.has('loose')
   const fail = (error: Error) => failLog(log, error)
   const log: LogState = {
-    world,
+    shared,
     directory,
     listener,
     config,
     phase: 'open',
     refusal: undefined,
     exclusive: Promise.resolve(),
-    bytesBeforeCut: 0,
+    bytesBeforeTruncation: 0,
     segments,
     logStartOffset: Math.min(state.remoteStartOffset ?? state.localStartOffset, state.localStartOffset),
     localStartOffset: state.localStartOffset,
     logEndOffset: endOffset,
     writer: openWriter(endOffset),
-    hotTail: new HotTail(world.hotTails, { clock: env.clock, isAwaited: o.isAwaited }),
+    hotTail: new HotTail(shared.hotTails, { clock: env.clock, isAwaited: o.isAwaited }),
     reads: { cursors: undefined, replacing: undefined, replacedCount: 0 },
-    checkpoints: new Checkpoints({ directory, pace: world.pace, logger: env.logger, fail, found: recovered }),
+    checkpoints: new Checkpoints({ directory, pace: shared.pace, logger: env.logger, fail, found: recovered }),
     producers,
     replicatedOffset: state.localStartOffset,
     epochs: new LeaderEpochs(recovered.epochs),
     epochWrites: { count: 0, hasFailed: false, waiting: [] },
-    isNamed: state.marks.has('created'),
+    isCreated: state.marks.has('created'),
     hasGaps: state.marks.has('gaps'),
     isUncompared: state.marks.has('uncompared'),
     hasLostStart: state.marks.has('startLost'),
@@ -463,8 +463,8 @@ function openState(
     loose: { isWanted: config.flushMessages !== 1, isMarked: isLoose, isDurable: isLoose, acknowledgedTo: 0 },
   }
   log.epochs.follow(log)
-  producers.spare({ now: env.clock.wallTime(), expirationMs: config.producerIdExpirationMs })
-  world.producers.note(producers)
-  if (!recovered.catalogIsRight) log.checkpoints.rebuild(recovered, encodeProducers(producers))
+  producers.postponeExpiry({ now: env.clock.wallTime(), expirationMs: config.producerIdExpirationMs })
+  shared.producers.note(producers)
+  if (!recovered.isCatalogCurrent) log.checkpoints.rebuild(recovered, encodeProducers(producers))
   return log
 }

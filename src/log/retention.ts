@@ -67,7 +67,7 @@ export async function deleteExpired(
 
 export function forgetExpiredProducers(log: LogState, nowMs: number): void {
   if (log.refusal === undefined) log.producers.removeExpired({ now: nowMs, expirationMs: log.config.producerIdExpirationMs })
-  log.world.producers.note(log.producers)
+  log.shared.producers.note(log.producers)
 }
 
 /** Deletes the segments whose records are all below the log start. Age and size do not count. @returns how many segments */
@@ -120,7 +120,7 @@ function boundsOf({ logStartOffset, writer }: LogState, highWatermark: number): 
 
 /** @param startAt  durably notes the offset of the first segment that stays */
 async function deleteOldest(log: LogState, count: number, startAt: (offset: number) => Promise<void>): Promise<number> {
-  const { world, directory, checkpoints } = log
+  const { shared, directory, checkpoints } = log
   if (count === 0) return 0
   if (count === log.segments.length) rollSegment(log)
   const expired = log.segments.slice(0, count)
@@ -129,8 +129,8 @@ async function deleteOldest(log: LogState, count: number, startAt: (offset: numb
   await startAt(startOffset)
   log.segments = log.segments.filter(segment => !expired.includes(segment))
   const { logStartOffset, localStartOffset } = log
-  if (logStartOffset === localStartOffset) world.env.logger.log('info', 'deleted segments', { ...directory.name, count, logStartOffset })
-  else world.env.logger.log('info', 'deleted segments that have a remote copy', { ...directory.name, count, localStartOffset })
+  if (logStartOffset === localStartOffset) shared.env.logger.log('info', 'deleted segments', { ...directory.name, count, logStartOffset })
+  else shared.env.logger.log('info', 'deleted segments that have a remote copy', { ...directory.name, count, localStartOffset })
   await epochsStored(log)
   checkpoints.flushed(flushedOffset(log))
   await checkpoints.removeSegments(expired)

@@ -8,13 +8,13 @@ import { closeActive } from './append/roll.ts'
 import { encodeProducers } from './producers/producer-snapshot.ts'
 import { ProducerState } from './producers/producer-state.ts'
 import { abortedWithin } from './reading/aborted-transactions.ts'
-import { guarded } from './reading/read-guard.ts'
+import { guardedRead } from './reading/read-guard.ts'
 import { firstAtOrAfter, firstWithMaxTimestamp, type OffsetRange, type TimestampedOffset } from './reading/time-lookup.ts'
 import { type LocalStart, restartLog } from './recovery/truncation.ts'
 import type { LocalLog, RemoteLoad, RemoteLog } from './remote/remote-log.ts'
 import type { RemoteStorage } from './remote/remote-storage.ts'
 import { datedByFiles, deleteLocalCopies, expiredCount, moveStart, type RetainedSegment } from './retention.ts'
-import { alone, aloneAtRest } from './state/exclusive.ts'
+import { runExclusive, runExclusiveAfterWrites } from './state/exclusive.ts'
 import { producersAt } from './state/replay.ts'
 import type { LogState } from './state/state.ts'
 
@@ -35,7 +35,7 @@ export class LogTiers {
     this.#storage = storage
     this.configured()
     if (storage === undefined && this.hasRemote && log.config.dropsRemote !== true)
-      log.world.env.logger.log('error', 'cannot read the remote records of a log', { ...log.directory.name, advice: NO_STORAGE_ADVICE })
+      log.shared.env.logger.log('error', 'cannot read the remote records of a log', { ...log.directory.name, advice: NO_STORAGE_ADVICE })
   }
 
   get hasRemote(): boolean {
@@ -70,7 +70,7 @@ export class LogTiers {
     const log = this.#log
     if (log.config.dropsRemote !== true || !this.hasRemote) return
     // A failing disk has already stopped the node.
-    alone(log, () => moveStart(log, log.localStartOffset)).catch(() => {})
+    runExclusive(log, () => moveStart(log, log.localStartOffset)).catch(() => {})
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- read
@@ -94,13 +94,13 @@ export class LogTiers {
       if (found !== undefined) return found
       startOffset = Math.max(range.endOffset, log.logStartOffset)
     }
-    return guarded(log, () => firstAtOrAfter([...log.segments], timestamp, this.#localRange(endOffset)))
+    return guardedRead(log, () => firstAtOrAfter([...log.segments], timestamp, this.#localRange(endOffset)))
   }
 
   async offsetOfMaxTimestamp(endOffset: number): Promise<TimestampedOffset | undefined> {
     const log = this.#log
     const remoteEnd = Math.min(log.localStartOffset, endOffset)
-    const local = await guarded(log, () => firstWithMaxTimestamp([...log.segments], this.#localRange(endOffset)))
+    const local = await guardedRead(log, () => firstWithMaxTimestamp([...log.segments], this.#localRange(endOffset)))
     const range = { startOffset: log.logStartOffset, endOffset: remoteEnd }
     if (range.startOffset >= range.endOffset) return local
     const least = local?.timestamp ?? 0
@@ -147,7 +147,7 @@ export class LogTiers {
 
   /** Deletes the segments below `endOffset` from the disk, as far as they are archived. @returns their number */
   deleteLocal(endOffset: number): Promise<number> {
-    return alone(this.#log, () => deleteLocalCopies(this.#log, this.archivedOffset(endOffset)))
+    return runExclusive(this.#log, () => deleteLocalCopies(this.#log, this.archivedOffset(endOffset)))
   }
 
   /**
@@ -157,7 +157,7 @@ export class LogTiers {
    */
   expireLocal(o: { readonly lastStableOffset: number; readonly nowMs: number; readonly mayRoll: boolean }): Promise<number> {
     const log = this.#log
-    return alone(log, async () => {
+    return runExclusive(log, async () => {
       const { tiering } = log.config
       if (tiering === undefined || tiering.isCopyDisabled || log.refusal !== undefined) return 0
       const limits = { retentionMs: tiering.localRetentionMs, retentionBytes: tiering.localRetentionBytes, nowMs: o.nowMs }
@@ -181,7 +181,7 @@ export class LogTiers {
    */
   localStart(atMost: number): Promise<LocalStart | undefined> {
     const log = this.#log
-    return guarded(log, async () => {
+    return guardedRead(log, async () => {
       if (!this.hasRemote) return undefined
       const before = log.localStartOffset
       const offset = log.segments.findLast(({ baseOffset }) => baseOffset <= atMost)?.baseOffset ?? before
@@ -195,12 +195,12 @@ export class LogTiers {
 
   /** Removes all records: the log then begins as its leader says. Nothing may be appended meanwhile. */
   async beginAt(start: LocalStart): Promise<void> {
-    await aloneAtRest(this.#log, () => this.#restart(start))
+    await runExclusiveAfterWrites(this.#log, () => this.#restart(start))
     this.configured()
   }
 
   /** Whether a cut at this offset takes remote records. That happens only after an unclean election. */
-  cutsRemote(offset: number): boolean {
+  truncatesRemote(offset: number): boolean {
     return this.hasRemote && offset < this.#log.localStartOffset
   }
 

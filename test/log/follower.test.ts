@@ -35,7 +35,7 @@ test('a batch whose epoch is earlier than the latest one in the log is damaged',
 
 test('if compaction removed the first batches, the first epoch starts at the log start, and later ones at their first batch', () =>
   inLab(async lab => {
-    await lab.log.startAnewAt(5)
+    await lab.log.truncateFullyAndStartAt(5)
     lab.log.appendAsFollower(Buffer.concat([sent(8, 3, 'a'), sent(12, 4, 'b')]))
     expect(lab.log.epochs.entries).toEqual([
       { epoch: 3, startOffset: 5 },
@@ -56,12 +56,12 @@ test('truncation at the log end durably removes an epoch without records', () =>
     expect(lab.log.logEndOffset).toBe(1)
   }))
 
-test('startAnewAt leaves an empty log that starts at the offset, and appends continue there', () =>
+test('truncateFullyAndStartAt leaves an empty log that starts at the offset, and appends continue there', () =>
   inLab(
     async lab => {
       for (let i = 0; i < 8; i++) lab.append([`${i}`], { producerId: 7, producerEpoch: 0, baseSequence: i })
       await lab.acked()
-      await lab.log.startAnewAt(100)
+      await lab.log.truncateFullyAndStartAt(100)
       expect([lab.log.logStartOffset, lab.log.logEndOffset, lab.log.flushedOffset]).toEqual([100, 100, 100])
       expect(lab.log.epochs.entries).toEqual([])
       expect(lab.log.producers.producers.size).toBe(0)
@@ -76,28 +76,30 @@ test('startAnewAt leaves an empty log that starts at the offset, and appends con
     { config: { segmentBytes: 300 } },
   ))
 
-test.each(Array.from({ length: 40 }, (_, i) => i))('a power cut during startAnewAt leaves the old log or the new one (%i)', seed =>
-  inLab(
-    async lab => {
-      for (let i = 0; i < 8; i++) lab.append([`${i}`])
-      await lab.acked()
-      void lab.log.startAnewAt(100).catch(() => {})
-      const steps = seed
-      for (let i = 0; i < steps; i++) await new Promise<void>(resolve => lab.env.clock.setTimer(0.15, resolve))
-      await lab.crash({ power: true })
-      expect(lab.verdict).not.toBe('corrupt')
-      const { logStartOffset, logEndOffset } = lab.log
-      expect([
-        [0, 8],
-        [100, 100],
-      ]).toContainEqual([logStartOffset, logEndOffset])
-      if (logStartOffset === 100) lab.log.appendAsFollower(sent(100, 6, 'a'))
-      else lab.append(['a'])
-      await lab.acked()
-    },
-    { config: { segmentBytes: 300 } },
-    seed,
-  ),
+test.each(Array.from({ length: 40 }, (_, i) => i))(
+  'a power cut during truncateFullyAndStartAt leaves the old log or the new one (%i)',
+  seed =>
+    inLab(
+      async lab => {
+        for (let i = 0; i < 8; i++) lab.append([`${i}`])
+        await lab.acked()
+        void lab.log.truncateFullyAndStartAt(100).catch(() => {})
+        const steps = seed
+        for (let i = 0; i < steps; i++) await new Promise<void>(resolve => lab.env.clock.setTimer(0.15, resolve))
+        await lab.crash({ power: true })
+        expect(lab.verdict).not.toBe('corrupt')
+        const { logStartOffset, logEndOffset } = lab.log
+        expect([
+          [0, 8],
+          [100, 100],
+        ]).toContainEqual([logStartOffset, logEndOffset])
+        if (logStartOffset === 100) lab.log.appendAsFollower(sent(100, 6, 'a'))
+        else lab.append(['a'])
+        await lab.acked()
+      },
+      { config: { segmentBytes: 300 } },
+      seed,
+    ),
 )
 
 test('an empty log that starts behind the end of its leader can start again at that end, with a power cut at any time', async () => {
@@ -113,7 +115,7 @@ test('an empty log that starts behind the end of its leader can start again at t
         await lab.log.truncateTo(2)
         expect(lab.log.logEndOffset).toBe(6)
         let isDone = false
-        void lab.log.startAnewAt(1).then(
+        void lab.log.truncateFullyAndStartAt(1).then(
           () => (isDone = true),
           () => {},
         )
@@ -122,7 +124,7 @@ test('an empty log that starts behind the end of its leader can start again at t
         await lab.crash({ power: true })
         expect(lab.log.logStartOffset).toBe(lab.log.logEndOffset)
         if (wasDone) expect([lab.verdict, lab.log.logEndOffset]).toEqual([expect.stringMatching(/new|clean/), 1])
-        if (lab.log.logEndOffset !== 1) await lab.log.startAnewAt(1)
+        if (lab.log.logEndOffset !== 1) await lab.log.truncateFullyAndStartAt(1)
         lab.log.appendAsFollower(sent(1, 2, 'b'))
         await lab.acked()
         expect(lab.log.logEndOffset).toBe(2)
@@ -142,7 +144,7 @@ test('a log that starts in the middle of a batch accepts it and has it after a p
         await lab.acked()
         await lab.reopen({ clean: false })
         expect(lab.log.segments.at(-1)?.baseOffset).toBe(3)
-        await lab.log.startAnewAt(7)
+        await lab.log.truncateFullyAndStartAt(7)
         const b = sent(3, 2, ...'abcdefg')
         lab.log.appendAsFollower(b)
         expect([lab.log.logStartOffset, lab.log.logEndOffset]).toEqual([7, 10])

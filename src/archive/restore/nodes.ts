@@ -161,7 +161,7 @@ async function writeReplicas({ topic, config, log: planned, stores }: Replicas, 
   const options = { topic: topic.name, topicId: topic.topicId, partition, leaderEpoch, config: { ...config, flushMessages: 1 } }
   const logs: PartitionLog[] = []
   for (const store of stores) logs.push((await store.openPartition({ ...options, onProgress: () => undefined })).log)
-  if (logStartOffset > 0) await Promise.all(logs.map(log => log.startAnewAt(logStartOffset)))
+  if (logStartOffset > 0) await Promise.all(logs.map(log => log.truncateFullyAndStartAt(logStartOffset)))
   let unflushedBytes = 0
   await progress.copy(planned, async chunk => {
     for (const log of logs) appendTo(log, chunk)

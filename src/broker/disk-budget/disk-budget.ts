@@ -182,11 +182,11 @@ export class DiskBudget {
     const others = [...image.brokers.values()].filter(({ brokerId, fenced }) => !fenced && brokerId !== nodeId)
     const brokerIds = [nodeId, ...others.map(({ brokerId }) => brokerId)]
     // Segments that were just removed from a log take space until their files are deleted. Count them as used, but soon to be free.
-    const leavingBytes = open.reduce((sum, { log }) => sum + log.leavingBytes, 0)
-    const usage = this.#usage(open, { ...files, strayBytes: files.strayBytes + leavingBytes }, positions, abortedEnds)
+    const pendingDeleteBytes = open.reduce((sum, { log }) => sum + log.pendingDeleteBytes, 0)
+    const usage = this.#usage(open, { ...files, strayBytes: files.strayBytes + pendingDeleteBytes }, positions, abortedEnds)
     // During startup the cleaner does not exist yet. Assume that it will free space if any log is compacted.
     const isCompacting = needsSpace && (this.#cleaner?.hurry() ?? usage.logs.some(({ isCompacted }) => isCompacted))
-    const isCleaning = isCompacting || leavingBytes > 0
+    const isCleaning = isCompacting || pendingDeleteBytes > 0
     const time = { now: env.clock.now(), wallTime: env.clock.wallTime() }
     const plan = decide(this.#state, usage, { brokerCount: brokerIds.length, isCleaning, ...time })
     this.#plan = plan

@@ -5,14 +5,14 @@ import * as batch from '../../protocol/batch.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError, RECORD_LIST_TOO_LARGE } from '../../protocol/errors.ts'
 import type { BufferRef } from '../../util/buffer-pool.ts'
 import { type ProducerBatch, readProducerBatch } from '../batches/producer-batch.ts'
-import { readSent } from '../batches/verify.ts'
+import { checkFetchedBatch } from '../batches/verify.ts'
 import { encodeProducers } from '../producers/producer-snapshot.ts'
 import { abortedFrom } from '../segments/aborted-index.ts'
 import { markLoose, noteGap } from '../state/ackable.ts'
 import type { LogState } from '../state/state.ts'
 import { noteEpoch } from '../state/stored-epochs.ts'
 import { type AppendResult, rejected } from './append-result.ts'
-import { findStored, judgeSequence } from './producer-answers.ts'
+import { findStored, judgeSequence } from './duplicates.ts'
 import { mustRoll, rollSegment } from './roll.ts'
 import { type UnpackBudget, validateBatch } from './validate.ts'
 import { write } from './writer.ts'
@@ -39,7 +39,7 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
   const { config } = log
   if (log.refusal !== undefined)
     return findStored(log, b) ?? rejected(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)
-  const validated = validateBatch(b, config, { now: log.world.env.clock.wallTime(), origin: o.origin, unpacking: o.unpacking })
+  const validated = validateBatch(b, config, { now: log.shared.env.clock.wallTime(), origin: o.origin, unpacking: o.unpacking })
   // A retry of a stored batch is answered as such, even if the clock or the topic's configuration has changed since.
   if (!validated.ok) return findStored(log, b) ?? validated
   const stored = validated.batch
@@ -47,8 +47,8 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
   batch.setBaseOffset(stored, 0, baseOffset)
   batch.setLeaderEpoch(stored, 0, o.leaderEpoch)
   const producer = readProducerBatch(stored, 0)
-  const answer = producer === undefined ? undefined : judgeSequence(log, producer, o)
-  if (answer !== undefined) return answer
+  const result = producer === undefined ? undefined : judgeSequence(log, producer, o)
+  if (result !== undefined) return result
   // Checked after duplicates: segment.bytes may have been lowered since the first copy was stored.
   if (stored.length > config.segmentBytes) {
     const limit = config.segmentBytes
@@ -72,7 +72,7 @@ export function appendFromLeader(log: LogState, records: Buffer, o: FollowerAppe
   if (log.refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)
   for (let p = 0; p < records.length; ) {
     if (p + batch.BATCH_HEADER_BYTES <= records.length && batch.leaderEpoch(records, p) > leaderEpoch) return
-    const producer = readSent(records, p, log, log.segments.length === 0)
+    const producer = checkFetchedBatch(records, p, log, log.segments.length === 0)
     const baseOffset = batch.baseOffset(records, p)
     const epoch = batch.leaderEpoch(records, p)
     if (baseOffset > log.logEndOffset) noteGap(log)
@@ -89,7 +89,7 @@ function push(log: LogState, b: Buffer, producer: ProducerBatch | undefined, buf
   write(log, segment, b, bufferRef, baseOffset)
   log.logEndOffset = segment.endOffset
   if (producer !== undefined) {
-    const ended = log.world.producers.apply(log.producers, producer, log.world.env.clock.wallTime())
+    const ended = log.shared.producers.apply(log.producers, producer, log.shared.env.clock.wallTime())
     if (ended?.aborted === true) segment.aborted.add(abortedFrom(ended))
   }
   markLoose(log)

@@ -3,7 +3,7 @@
 import * as batch from '../../protocol/batch.ts'
 import { INVALID_RECORD, KAFKA_STORAGE_ERROR, KafkaError, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
 import { FIRST_RESTORED_PRODUCER_ID, MAX_OFFSET_STEP } from '../../protocol/stored/restored-batches.ts'
-import { readSent } from '../batches/verify.ts'
+import { checkFetchedBatch } from '../batches/verify.ts'
 import type { LogState } from '../state/state.ts'
 import { appendFromLeader } from './append.ts'
 import { type AppendResult, rejected } from './append-result.ts'
@@ -43,7 +43,7 @@ function checkBatch(
   p: number,
   { logEndOffset, origin }: Pick<RestoredAppend, 'origin'> & { readonly logEndOffset: number },
 ): void {
-  readSent(records, p, { logEndOffset, epochs: ANY_EPOCH }, false)
+  checkFetchedBatch(records, p, { logEndOffset, epochs: ANY_EPOCH }, false)
   const [lastOffset, producerId] = [batch.lastOffset(records, p), batch.producerId(records, p)]
   if (lastOffset - logEndOffset >= MAX_OFFSET_STEP)
     throw new KafkaError(INVALID_RECORD, `Offset ${lastOffset} is too far beyond the log end offset ${logEndOffset}`)

@@ -19,8 +19,8 @@ export function mustRoll(log: LogState, active: Segment, b: Buffer): boolean {
 }
 
 /** The size at which a segment is closed. A single batch may be larger than the limit of a disk budget. */
-export function segmentBytesOf({ config, world }: LogState): number {
-  return Math.min(config.segmentBytes, world.segmentLimit.bytes)
+export function segmentBytesOf({ config, shared }: LogState): number {
+  return Math.min(config.segmentBytes, shared.segmentLimit.bytes)
 }
 
 /** Compaction leaves the active segment alone, so max.compaction.lag.ms limits the segment's age too. */
@@ -34,7 +34,7 @@ function longestMs({ cleanupPolicy, segmentMs, maxCompactionLagMs }: LogConfig):
  */
 export function rollSegment(log: LogState, first?: Buffer): Segment {
   const { segmentJitterMs } = log.config
-  const jitterMs = segmentJitterMs > 0 ? log.world.env.random.integer(Math.min(segmentJitterMs, 2 ** 32)) : 0
+  const jitterMs = segmentJitterMs > 0 ? log.shared.env.random.integer(Math.min(segmentJitterMs, 2 ** 32)) : 0
   const baseOffset = first === undefined ? log.logEndOffset : Math.min(log.logEndOffset, batch.baseOffset(first, 0))
   const closed = log.segments.at(-1)
   const segment = log.directory.segment(baseOffset, jitterMs)

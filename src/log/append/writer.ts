@@ -8,11 +8,11 @@ import { OncePerTurn } from '../../env/once-per-turn.ts'
 import { assert } from '../../util/assert.ts'
 import type { BufferRef } from '../../util/buffer-pool.ts'
 import type { Segment } from '../segments/segment.ts'
-import { enqueue, reached, rejectUnwritten, stopWriter, type WriteGroup, wakeReached, wakeRested } from '../segments/write-queue.ts'
+import { enqueue, reached, rejectUnwritten, stopWriter, type WriteGroup, wakeIdleWaiters, wakeReached } from '../segments/write-queue.ts'
 import { acknowledgesUnflushed, progressed } from '../state/ackable.ts'
 import { failLog } from '../state/failure.ts'
 import type { LogState } from '../state/state.ts'
-import { giveUpUnwritten } from './full-disk.ts'
+import { discardUnwritten } from './full-disk.ts'
 
 /**
  * Upper limit of written and unflushed bytes while only flushed records are acknowledged: recovery takes damage further from the end for
@@ -34,7 +34,7 @@ export function write(log: LogState, segment: Segment, chunk: Buffer, bufferRef:
   const { writer } = log
   enqueue(writer, segment, chunk, bufferRef, baseOffset)
   if (writer.isWriting) return
-  writer.writing ??= new OncePerTurn(log.world.env.clock, () => writeNext(log))
+  writer.writing ??= new OncePerTurn(log.shared.env.clock, () => writeNext(log))
   writer.writing.request()
 }
 
@@ -73,13 +73,13 @@ function writeGroup(log: LogState, file: DiskFile, group: WriteGroup): void {
   writer.queue.shift()
   writer.isWriting = true
   writer.startedOffset = group.endOffset
-  group.isKept = log.hotTail.isWanted
-  if (group.sizeBytes <= group.chunks.length * SMALL_CHUNK_BYTES && (group.isKept || group.chunks.length > MANY_CHUNKS)) join(group)
+  group.isCached = log.hotTail.isWanted
+  if (group.sizeBytes <= group.chunks.length * SMALL_CHUNK_BYTES && (group.isCached || group.chunks.length > MANY_CHUNKS)) join(group)
   file.write(group.chunks, group.segment.writtenBytes, error => {
     writer.isWriting = false
-    if (writer.stopped !== undefined) wakeRested(writer)
+    if (writer.stopped !== undefined) wakeIdleWaiters(writer)
     else if (error === undefined) wrote(log, group)
-    else if (isFullDisk(error)) diskIsFull(log, error, cutFile(group.segment))
+    else if (isFullDisk(error)) diskIsFull(log, error, removePartialWrite(group.segment))
     else fail(log, error)
   })
 }
@@ -113,14 +113,14 @@ async function openFile(log: LogState, { segment }: WriteGroup): Promise<void> {
     if (!segment.exists) await log.directory.prepare()
     const isNew = !segment.exists
     await segment.open()
-    if (isNew) nameNew(log, segment)
+    if (isNew) syncNewFile(log, segment)
     writer.isOpening = false
-    if (writer.stopped !== undefined) wakeRested(writer)
+    if (writer.stopped !== undefined) wakeIdleWaiters(writer)
     writeNext(log)
     wakeReached(writer)
   } catch (error) {
     writer.isOpening = false
-    if (writer.stopped !== undefined) wakeRested(writer)
+    if (writer.stopped !== undefined) wakeIdleWaiters(writer)
     else if (isFullDisk(error)) diskIsFull(log, error, Promise.resolve())
     else fail(log, error as Error)
   }
@@ -130,39 +130,39 @@ async function openFile(log: LogState, { segment }: WriteGroup): Promise<void> {
  * Makes the name of a new file durable, the first time those of the folders above it too. The file's bytes count as flushed only after
  * that.
  */
-function nameNew(log: LogState, segment: Segment): void {
+function syncNewFile(log: LogState, segment: Segment): void {
   const { writer, directory } = log
-  const isFirst = !log.isNamed
+  const isFirst = !log.isCreated
   const forget = () => {
-    const at = writer.unnamed.findIndex(unnamed => unnamed.segment === segment)
-    writer.unnamed.splice(at, 1)
+    const at = writer.unsynced.findIndex(unsynced => unsynced.segment === segment)
+    writer.unsynced.splice(at, 1)
   }
-  const naming = directory.makeNamesDurable(isFirst).then(
+  const directorySync = directory.syncDirectory(isFirst).then(
     () => {
-      log.isNamed = true
+      log.isCreated = true
       forget()
-      wakeRested(writer)
+      wakeIdleWaiters(writer)
     },
     (error: Error) => {
       forget()
       fail(log, error)
-      wakeRested(writer)
+      wakeIdleWaiters(writer)
     },
   )
-  writer.unnamed.push({ segment, naming })
+  writer.unsynced.push({ segment, directorySync })
 }
 
 /** @param cut  settles when the file is cut back to its written batches */
-function diskIsFull(log: LogState, error: EnvError, cut: Promise<void>): void {
+function diskIsFull(log: LogState, error: EnvError, truncated: Promise<void>): void {
   const { writer } = log
   writer.queue = []
   writer.startedOffset = writer.writtenOffset
   writer.flushGoal = Math.min(writer.flushGoal, writer.writtenOffset)
   rejectUnwritten(writer, error)
-  giveUpUnwritten(
+  discardUnwritten(
     log,
     error,
-    cut.catch((cause: Error) => {
+    truncated.catch((cause: Error) => {
       fail(log, cause)
       throw cause
     }),
@@ -172,7 +172,7 @@ function diskIsFull(log: LogState, error: EnvError, cut: Promise<void>): void {
 }
 
 /** Durably: bytes that a failed write left behind must not come back. */
-function cutFile(segment: Segment): Promise<void> {
+function removePartialWrite(segment: Segment): Promise<void> {
   return segment.use(async file => {
     await file.truncate(segment.writtenBytes)
     await flushFile(file)
@@ -205,7 +205,7 @@ function armFlushTimer(log: LogState): void {
   const { writer } = log
   const { flushMs } = log.config
   if (writer.flushTimer !== undefined || flushMs === Number.MAX_SAFE_INTEGER) return
-  writer.flushTimer = log.world.env.clock.setTimer(flushMs, () => {
+  writer.flushTimer = log.shared.env.clock.setTimer(flushMs, () => {
     writer.flushTimer = undefined
     writer.flushGoal = Math.max(writer.flushGoal, writer.writtenOffset)
     maybeFlush(log)
@@ -226,12 +226,12 @@ function startFlush(log: LogState): void {
     if (error !== undefined) {
       writer.isFlushing = false
       fail(log, error)
-      wakeRested(writer)
+      wakeIdleWaiters(writer)
       return
     }
-    const naming = writer.unnamed.find(unnamed => unnamed.segment === segment)?.naming
-    if (naming === undefined) flushed(log, segment, bytes, target)
-    else void naming.then(() => flushed(log, segment, bytes, target))
+    const directorySync = writer.unsynced.find(unsynced => unsynced.segment === segment)?.directorySync
+    if (directorySync === undefined) flushed(log, segment, bytes, target)
+    else void directorySync.then(() => flushed(log, segment, bytes, target))
   })
 }
 
@@ -239,7 +239,7 @@ function flushed(log: LogState, segment: Segment, bytes: number, target: number)
   const { writer } = log
   writer.isFlushing = false
   if (writer.stopped !== undefined) {
-    wakeRested(writer)
+    wakeIdleWaiters(writer)
     return
   }
   writer.unflushedBytes -= bytes - segment.flushedBytes

@@ -19,7 +19,7 @@ interface StoredLog {
  * @param slice  whole batches with valid headers
  * @throws DamagedLogError when there is none
  */
-export function soundPart(slice: LogSlice, offset: number, log: StoredLog): LogSlice {
+export function validPrefix(slice: LogSlice, offset: number, log: StoredLog): LogSlice {
   let nextOffset = offset
   let sizeBytes = 0
   for (const [i, chunk] of slice.chunks.entries()) {
@@ -60,8 +60,8 @@ interface ReceivingLog {
  * Checks the batch at `p` that a leader sent, and that it follows on the log. An empty log may begin within its first batch.
  * @throws KafkaError CORRUPT_MESSAGE | OFFSET_OUT_OF_RANGE | FENCED_LEADER_EPOCH (the log ends with an epoch that the leader began later)
  */
-export function readSent(records: Buffer, p: number, log: ReceivingLog, isEmpty: boolean): ProducerBatch | undefined {
-  const fault = sentFault(records, p)
+export function checkFetchedBatch(records: Buffer, p: number, log: ReceivingLog, isEmpty: boolean): ProducerBatch | undefined {
+  const fault = fetchedBatchFault(records, p)
   if (fault !== undefined) throw new KafkaError(CORRUPT_MESSAGE, `The leader sent ${fault}`)
   const baseOffset = batch.baseOffset(records, p)
   const epoch = batch.leaderEpoch(records, p)
@@ -80,7 +80,7 @@ export function readSent(records: Buffer, p: number, log: ReceivingLog, isEmpty:
   }
 }
 
-function sentFault(records: Buffer, p: number): string | undefined {
+function fetchedBatchFault(records: Buffer, p: number): string | undefined {
   if (p + batch.BATCH_HEADER_BYTES > records.length) return `an incomplete batch header of ${records.length - p} bytes`
   const fault = headerFault(records, p)
   if (fault !== undefined) return fault

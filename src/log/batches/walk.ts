@@ -36,7 +36,7 @@ export interface LogSlice {
    */
   readonly bufferRefs?: readonly Releasable[] | undefined
   /** The reader is a follower (`withEmpty`). */
-  readonly isFollowers?: boolean | undefined
+  readonly isForFollower?: boolean | undefined
 }
 
 /** Stored bytes are not what was written. */
@@ -55,7 +55,7 @@ export function headerFault(b: Buffer, p: number): string | undefined {
   return undefined
 }
 
-export interface Cut {
+export interface BatchSpan {
   readonly start: number
   readonly end: number
   readonly nextOffset: number
@@ -66,7 +66,7 @@ export interface Cut {
  * incomplete batch at the end is left out. If the first one is incomplete, start = end = its position, which may lie after the chunk.
  * @throws DamagedLogError
  */
-export function cutWholeBatches(chunk: Buffer, o: ReadBounds): Cut {
+export function findWholeBatches(chunk: Buffer, o: ReadBounds): BatchSpan {
   let p = 0
   while (p + BATCH_HEADER_BYTES <= chunk.length) {
     check(chunk, p)

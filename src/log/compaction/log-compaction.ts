@@ -19,8 +19,8 @@ import { forgetCursors } from '../reading/cold-reader.ts'
 import { beginReplacing } from '../reading/read-guard.ts'
 import type { Segment } from '../segments/segment.ts'
 import { allowGaps } from '../state/ackable.ts'
-import { alone } from '../state/exclusive.ts'
-import { foundDamage, isOver } from '../state/failure.ts'
+import { runExclusive } from '../state/exclusive.ts'
+import { foundDamage, isStopped } from '../state/failure.ts'
 import type { LogState } from '../state/state.ts'
 import { type CleaningRule, cleanBatch, noteKeys } from './clean-batch.ts'
 import { CleanedFile } from './cleaned-file.ts'
@@ -54,7 +54,7 @@ const MAX_OFFSETS = 0x7fffffff
  * Least time between two writes of all the log's entries in the index. They hold until the next file is replaced, and a crash without them
  * makes the next start read the whole log. With large segments, whose cleaning takes seconds, they are almost always there.
  */
-const RESTATE_MS = 1000
+const CATALOG_REFRESH_MS = 1000
 const SECRET_BYTES = 16
 
 export class LogCompaction {
@@ -74,12 +74,12 @@ export class LogCompaction {
   /** How much of the part that may be cleaned now is dirty. */
   dirtiness(highWatermark: number): Dirtiness {
     const log = this.#log
-    const { checkpoints, world } = log
+    const { checkpoints, shared } = log
     return dirtinessOf(log.segments.slice(0, -1), log.config, {
       firstDirtyOffset: Math.max(checkpoints.cleanedTo, log.localStartOffset),
       // A recovery would read records after the checkpoint again, so their files must not change.
       boundOffset: Math.min(highWatermark, log.producers.firstUnstableOffset ?? highWatermark, checkpoints.sealedOffset),
-      now: world.env.clock.wallTime(),
+      now: shared.env.clock.wallTime(),
     })
   }
 
@@ -94,7 +94,7 @@ export class LogCompaction {
    * @throws UnreadableError, DamagedLogError (the log has noted it), EnvError when a write or flush failed
    */
   async clean(limits: CleaningLimits): Promise<Cleaned> {
-    if (this.#stopping || isOver(this.#log)) return { outcome: 'interrupted', bytesBefore: 0, bytesAfter: 0, keyCount: 0 }
+    if (this.#stopping || isStopped(this.#log)) return { outcome: 'interrupted', bytesBefore: 0, bytesAfter: 0, keyCount: 0 }
     this.#running = this.#clean(limits).finally(() => (this.#running = undefined))
     return this.#running
   }
@@ -109,12 +109,12 @@ export class LogCompaction {
       if (isFullDisk(error)) return { outcome: 'no space', ...result }
       throw error
     } finally {
-      await this.#restate()
+      await this.#refreshCatalog()
     }
   }
 
-  async #restate(): Promise<void> {
-    if (!isOver(this.#log)) await alone(this.#log, async () => this.#log.checkpoints.restate(this.#log.segments))
+  async #refreshCatalog(): Promise<void> {
+    if (!isStopped(this.#log)) await runExclusive(this.#log, async () => this.#log.checkpoints.refreshCatalog(this.#log.segments))
   }
 
   async #passes(
@@ -122,37 +122,37 @@ export class LogCompaction {
     result: { bytesBefore: number; bytesAfter: number; keyCount: number },
   ): Promise<Cleaned['outcome']> {
     const log = this.#log
-    const { clock } = log.world.env
+    const { clock } = log.shared.env
     const { firstDirtyOffset, endOffset } = this.dirtiness(limits.highWatermark)
-    const mustStop = () => this.#stopping || isOver(log)
+    const mustStop = () => this.#stopping || isStopped(log)
     const segments = log.segments.filter(segment => segment.endOffset <= endOffset)
-    const cutCount = log.checkpoints.cutCount
+    const truncationCount = log.checkpoints.truncationCount
     const map = this.#newMap(limits, endOffset - firstDirtyOffset)
     const examinedBytes = () => map.examinedBytes
-    const scanner = new Scanner(clock, { maxBytesPerSecond: limits.maxBytesPerSecond, isOver: mustStop, examinedBytes })
+    const scanner = new Scanner(clock, { maxBytesPerSecond: limits.maxBytesPerSecond, mustStop, examinedBytes })
     const aborted = await abortedWithin(log, { startOffset: segments[0]?.baseOffset ?? 0, endOffset })
     const isFilled = await this.#fill(map, segments, { scanner, firstDirtyOffset, aborted: new AbortedRanges(aborted) })
     const cleanedTo = isFilled ? endOffset : map.latestOffset + 1
     result.keyCount = map.size
     const rule = { map, now: clock.wallTime(), deleteRetentionMs: log.config.deleteRetentionMs }
-    const marks = { last: lastBatches(log.producers, limits.highWatermark), leaderEpoch: -1 }
+    const kept = { last: lastBatches(log.producers, limits.highWatermark), leaderEpoch: -1 }
     const transactions = new CleanedTransactions(aborted)
     const groups = groupsOf(
       segments.filter(segment => segment.baseOffset < cleanedTo),
       { segmentBytes: segmentBytesOf(log), maxOffsets: MAX_OFFSETS },
     )
-    let restatedAt = clock.now()
+    let refreshedAt = clock.now()
     for (const group of groups) {
       const sizeBytes = group.reduce((sum, segment) => sum + segment.sizeBytes, 0)
       const { freeBytes } = await log.directory.disk.space(log.directory.path)
       if (freeBytes < sizeBytes + limits.leaveFreeBytes) return 'no space'
-      const cleaned = await this.#write(group, { scanner, rule, marks, transactions })
-      if (!(await this.#swap(group, cleaned, { cutCount, comparedTo: cleanedTo }))) return 'interrupted'
+      const cleaned = await this.#write(group, { scanner, rule, kept, transactions })
+      if (!(await this.#swap(group, cleaned, { truncationCount, comparedTo: cleanedTo }))) return 'interrupted'
       result.bytesBefore += sizeBytes
       result.bytesAfter += cleaned.sizeBytes
-      if (clock.now() - restatedAt < RESTATE_MS) continue
-      await this.#restate()
-      restatedAt = clock.now()
+      if (clock.now() - refreshedAt < CATALOG_REFRESH_MS) continue
+      await this.#refreshCatalog()
+      refreshedAt = clock.now()
     }
     log.checkpoints.noteCleaned(cleanedTo)
     return 'done'
@@ -160,7 +160,7 @@ export class LogCompaction {
 
   #newMap({ mapBytes, mapLoadFactor: loadFactor }: CleaningLimits, offsets: number): KeyMap {
     const bytes = Math.min(mapBytes, KeyMap.bytesFor(offsets, loadFactor))
-    return new KeyMap({ bytes, loadFactor, secret: this.#log.world.env.random.bytes(SECRET_BYTES) })
+    return new KeyMap({ bytes, loadFactor, secret: this.#log.shared.env.random.bytes(SECRET_BYTES) })
   }
 
   /** @returns false if the map had no space for all of the dirty part */
@@ -181,7 +181,7 @@ export class LogCompaction {
 
   async #write(
     group: readonly Segment[],
-    { scanner, rule, marks, transactions }: { scanner: Scanner; rule: CleaningRule; marks: Marks; transactions: CleanedTransactions },
+    { scanner, rule, kept, transactions }: { scanner: Scanner; rule: CleaningRule; kept: KeptBatches; transactions: CleanedTransactions },
   ): Promise<Segment> {
     const abortedBy = new Map((await abortedIn(this.#log, group)).map(aborted => [aborted.lastOffset, aborted]))
     const cleaned = await CleanedFile.create(this.#log.directory, group[0]!.baseOffset)
@@ -191,7 +191,7 @@ export class LogCompaction {
         await scanner.run(
           segment,
           (b, p, { size, isLast }) => {
-            const mayBeEmpty = isMark(b, p, marks) || (isLast && isLastSegment)
+            const mayBeEmpty = mustKeep(b, p, kept) || (isLast && isLastSegment)
             const transactional = transactions.clean(b, p, rule, mayBeEmpty)
             const result = transactional === 'records' ? cleanBatch(b, p, rule, mayBeEmpty) : transactional
             const aborted = result === 'drop' ? undefined : abortedBy.get(batch.lastOffset(b, p))
@@ -211,15 +211,19 @@ export class LogCompaction {
   }
 
   /** @returns false when the log has changed since the cleaning began */
-  #swap(group: readonly Segment[], cleaned: Segment, o: { readonly cutCount: number; readonly comparedTo: number }): Promise<boolean> {
+  #swap(
+    group: readonly Segment[],
+    cleaned: Segment,
+    o: { readonly truncationCount: number; readonly comparedTo: number },
+  ): Promise<boolean> {
     const log = this.#log
     const { checkpoints, directory } = log
     const { baseOffset, endOffset } = cleaned
-    return alone(log, async () => {
+    return runExclusive(log, async () => {
       const now = log.segments
       const at = now.indexOf(group[0]!)
-      const isSame = checkpoints.cutCount === o.cutCount && at >= 0 && group.every((segment, i) => now[at + i] === segment)
-      if (!isSame || isOver(log) || !(await this.#prepare(group, o.comparedTo))) {
+      const isSame = checkpoints.truncationCount === o.truncationCount && at >= 0 && group.every((segment, i) => now[at + i] === segment)
+      if (!isSame || isStopped(log) || !(await this.#prepare(group, o.comparedTo))) {
         await directory.disk.remove(`${directory.path}/${cleanedFileName(baseOffset)}`)
         return false
       }
@@ -256,18 +260,18 @@ export class LogCompaction {
 }
 
 /** Batches that are kept even without records. */
-interface Marks {
+interface KeptBatches {
   /** Last offset of each producer's newest batch, by producer id: the batch says which sequence comes next. */
   readonly last: ReadonlyMap<number, number>
   /** Leader epoch of the previous batch: the first batch of an epoch says where the epoch begins. */
   leaderEpoch: number
 }
 
-function isMark(b: Buffer, p: number, marks: Marks): boolean {
+function mustKeep(b: Buffer, p: number, kept: KeptBatches): boolean {
   const leaderEpoch = batch.leaderEpoch(b, p)
-  const isFirst = leaderEpoch !== marks.leaderEpoch
-  marks.leaderEpoch = leaderEpoch
-  return isFirst || marks.last.get(batch.producerId(b, p)) === batch.lastOffset(b, p)
+  const isFirst = leaderEpoch !== kept.leaderEpoch
+  kept.leaderEpoch = leaderEpoch
+  return isFirst || kept.last.get(batch.producerId(b, p)) === batch.lastOffset(b, p)
 }
 
 /** Only committed batches count, because a later one may be truncated. */

@@ -30,7 +30,7 @@ export class UnreadableError extends Error {
 export class Scanner {
   readonly #clock: Clock
   readonly #maxBytesPerSecond: number
-  readonly #isOver: () => boolean
+  readonly #mustStop: () => boolean
   readonly #examinedBytes: () => number
   /** Value of `#examinedBytes()` at the start of the current slice. */
   #examinedBefore = 0
@@ -39,13 +39,13 @@ export class Scanner {
   readonly #startedAt: number
 
   /**
-   * @param o.isOver  true if the cleaning must stop
+   * @param o.mustStop  true if the cleaning must stop
    * @param o.examinedBytes  total bytes that the visitors have decompressed and examined
    */
-  constructor(clock: Clock, o: { maxBytesPerSecond: number; isOver: () => boolean; examinedBytes: () => number }) {
+  constructor(clock: Clock, o: { maxBytesPerSecond: number; mustStop: () => boolean; examinedBytes: () => number }) {
     this.#clock = clock
     this.#maxBytesPerSecond = o.maxBytesPerSecond
-    this.#isOver = o.isOver
+    this.#mustStop = o.mustStop
     this.#examinedBytes = o.examinedBytes
     this.#startedAt = clock.now()
   }
@@ -60,12 +60,12 @@ export class Scanner {
     visit: (b: Buffer, p: number, o: { size: number; isLast: boolean }) => boolean,
     sliced?: () => Promise<void>,
   ): Promise<void> {
-    const { cutCount, sizeBytes: to } = segment
+    const { truncationCount, sizeBytes: to } = segment
     let position = 0
     let wanted = CHUNK_BYTES
     while (position < to) {
       const chunk = await this.#read(segment, position, Math.min(wanted, to - position))
-      if (segment.cutCount !== cutCount) throw new Interrupted(`${segment.path} was truncated during the read`)
+      if (segment.truncationCount !== truncationCount) throw new Interrupted(`${segment.path} was truncated during the read`)
       if (chunk.length < Math.min(wanted, to - position))
         throw damage(segment, position, `the file ends early, at byte ${position + chunk.length}`)
       wanted = CHUNK_BYTES
@@ -79,7 +79,7 @@ export class Scanner {
         if (!batch.crcIsValid(chunk, p)) throw damage(segment, position + p, 'a batch has a wrong checksum')
         if (!visitOne(segment, visit, chunk, p, { size, isLast: position + p + size === to })) return sliced?.()
         p += size
-        if (this.#examinedBytes() - this.#examinedBefore >= SLICE_BYTES) await this.#giveWay(sliced)
+        if (this.#examinedBytes() - this.#examinedBefore >= SLICE_BYTES) await this.#yieldTurn(sliced)
       }
       if (p === 0 && wanted === CHUNK_BYTES) throw damage(segment, position, `an incomplete batch header of ${chunk.length} bytes`)
       position += p
@@ -92,16 +92,16 @@ export class Scanner {
   /** Waits until this many more bytes may be read or written within the rate limit. */
   async paced(bytes: number): Promise<void> {
     this.#bytes += bytes
-    if (this.#isOver()) throw new Interrupted('the log is closed')
+    if (this.#mustStop()) throw new Interrupted('the log is closed')
     if (this.#maxBytesPerSecond >= Number.MAX_SAFE_INTEGER) return
     const due = this.#startedAt + (this.#bytes / this.#maxBytesPerSecond) * 1000
     for (let left = due - this.#clock.now(); left > 0; left = due - this.#clock.now()) {
       await sleep(this.#clock, Math.min(left, MAX_PAUSE_MS))
-      if (this.#isOver()) throw new Interrupted('the log is closed')
+      if (this.#mustStop()) throw new Interrupted('the log is closed')
     }
   }
 
-  async #giveWay(sliced: (() => Promise<void>) | undefined): Promise<void> {
+  async #yieldTurn(sliced: (() => Promise<void>) | undefined): Promise<void> {
     this.#examinedBefore = this.#examinedBytes()
     await sliced?.()
     await sleep(this.#clock, 0)
@@ -115,7 +115,7 @@ export class Scanner {
       return await segment.use(file => file.read(position, length, this.#memory))
     } catch (error) {
       if (!(error instanceof EnvError)) throw error
-      if (error.code === 'ENOENT' || this.#isOver()) throw new Interrupted(error.message, { cause: error })
+      if (error.code === 'ENOENT' || this.#mustStop()) throw new Interrupted(error.message, { cause: error })
       throw new UnreadableError(error.message, { cause: error })
     }
   }

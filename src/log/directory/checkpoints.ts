@@ -3,7 +3,7 @@
 // flushed.
 
 import type { KvOperation, Logger } from '../../env/env.ts'
-import { type Catalog, type Checkpoint, mayBeLeftOut, type StoredProducerState } from '../segments/catalog.ts'
+import { type Catalog, type Checkpoint, isIgnorableIndexError, type StoredProducerState } from '../segments/catalog.ts'
 import type { Edition } from '../segments/edition.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { LogDirectory } from './log-directory.ts'
@@ -72,15 +72,15 @@ export class Checkpoints {
   #bytesSince = 0
   #producerStateBytes = 0
   /** Offset of the stored producer state that belongs to no segment's beginning. The next checkpoint replaces it. */
-  #floatingState: number | undefined
+  #midSegmentSnapshotOffset: number | undefined
   #stored: Checkpoint | undefined
   #cleanedTo: number
   #comparedTo: number
   /** How often records were removed at the log's end. */
-  cutCount = 0
+  truncationCount = 0
   /** The disk is full or the index database is damaged, so nothing is written. That costs time at the next open, but no data. */
   #suspended = false
-  /** The catalog's entries do not describe the present files. `restate` writes them again. */
+  /** The catalog's entries do not describe the present files. `refreshCatalog` writes them again. */
   #isOutdated = false
   #writing: Promise<void> = Promise.resolve()
 
@@ -100,7 +100,7 @@ export class Checkpoints {
     this.#stored = checkpoint
     this.#cleanedTo = cleanedTo
     this.#comparedTo = comparedTo
-    if (checkpoint !== undefined && checkpoint.position > 0) this.#floatingState = checkpoint.nextOffset
+    if (checkpoint !== undefined && checkpoint.position > 0) this.#midSegmentSnapshotOffset = checkpoint.nextOffset
   }
 
   /** The log is compacted up to this offset. If the value is lost, the log is cleaned again. */
@@ -128,7 +128,7 @@ export class Checkpoints {
   }
 
   /**
-   * One file is about to replace those of closed segments. Durable when it settles. `restate` must follow: at the latest when no more files
+   * One file is about to replace those of closed segments. Durable when it settles. `refreshCatalog` must follow: at the latest when no more files
    * are replaced.
    * @param comparedTo  the new file lacks records for which there are newer ones below this offset
    * @throws EnvError
@@ -144,21 +144,21 @@ export class Checkpoints {
   }
 
   /** Writes the catalog's entries again if they do not describe the present files. @param segments  all segments of the log */
-  restate(segments: readonly Segment[]): void {
+  refreshCatalog(segments: readonly Segment[]): void {
     if (this.#suspended || !this.#isOutdated) return
     this.#isOutdated = false
-    this.#write(this.#statements(segments), false)
+    this.#write(this.#putAll(segments), false)
   }
 
   /** The disk has free space again. */
   resume(segments: readonly Segment[]): void {
     if (this.#suspended) this.#isOutdated = true
     this.#suspended = false
-    this.restate(segments)
+    this.refreshCatalog(segments)
   }
 
   /** Writes of the closed segments before the checkpoint, of their new index entries, and of the checkpoint. */
-  #statements(segments: readonly Segment[]): KvOperation[] {
+  #putAll(segments: readonly Segment[]): KvOperation[] {
     const operations = [this.#putCleaned()]
     const stored = this.#stored
     if (stored === undefined) return operations
@@ -242,9 +242,9 @@ export class Checkpoints {
    * @param segment  the segment with the new end, already cut; its index is complete
    * @param o  kept: the segments that stay
    */
-  async lower(segment: Segment, o: { kept: readonly Segment[]; removed: readonly Segment[]; producerState: Buffer }): Promise<void> {
+  async truncate(segment: Segment, o: { kept: readonly Segment[]; removed: readonly Segment[]; producerState: Buffer }): Promise<void> {
     const { endOffset, baseOffset } = segment
-    this.cutCount++
+    this.truncationCount++
     this.drop()
     this.#unstored = this.#unstored.filter(unstored => unstored !== segment && !o.removed.includes(unstored))
     await this.#writing
@@ -257,8 +257,8 @@ export class Checkpoints {
     await this.#directory.beginHistory(endOffset, { comparedTo: this.#comparedTo, flushedTo: endOffset })
     const { edition: fileEdition } = this.#catalog
     segment.fileEdition = fileEdition
-    segment.freshIndex.noteStored(0)
-    segment.aborted.unstore()
+    segment.loadedIndex.noteStored(0)
+    segment.aborted.markUnstored()
     operations.push(...this.#catalog.putPage(segment, segment.sizeBytes), ...this.#catalog.putAborted(segment, segment.abortedCount))
     const stored = this.#stored
     if (stored !== undefined && stored.nextOffset > endOffset) {
@@ -266,10 +266,10 @@ export class Checkpoints {
       const facts = { maxTimestamp, firstTimestamp, fileEdition, abortedCount }
       this.#stored = { closed: false, segmentBase: baseOffset, position, nextOffset: endOffset, ...facts }
     } else if (stored?.segmentBase === baseOffset) this.#stored = { ...stored, fileEdition }
-    if (this.#floatingState !== undefined && this.#floatingState < endOffset)
-      operations.push(this.#catalog.deleteProducerState(this.#floatingState))
-    this.#floatingState = segment.sizeBytes > 0 ? endOffset : undefined
-    operations.push(this.#catalog.putProducerState(endOffset, o.producerState), ...this.#statements(o.kept))
+    if (this.#midSegmentSnapshotOffset !== undefined && this.#midSegmentSnapshotOffset < endOffset)
+      operations.push(this.#catalog.deleteProducerState(this.#midSegmentSnapshotOffset))
+    this.#midSegmentSnapshotOffset = segment.sizeBytes > 0 ? endOffset : undefined
+    operations.push(this.#catalog.putProducerState(endOffset, o.producerState), ...this.#putAll(o.kept))
     this.#isOutdated = this.#suspended
     if (!this.#suspended) this.#write(operations, false)
   }
@@ -289,9 +289,9 @@ export class Checkpoints {
    * @param producers  the producer state at that offset, if there are records before it
    */
   async reset(producers?: StoredProducerState): Promise<void> {
-    this.cutCount++
+    this.truncationCount++
     await this.#writing
-    this.#stored = this.#floatingState = undefined
+    this.#stored = this.#midSegmentSnapshotOffset = undefined
     this.#cleanedTo = this.#comparedTo = 0
     await this.#directory.beginHistory(undefined, { comparedTo: 0, flushedTo: 0 })
     const operations = await this.#catalog.deleteProducerStates(0, Number.MAX_SAFE_INTEGER)
@@ -314,10 +314,10 @@ export class Checkpoints {
     this.#unstored = this.#unstored.filter(segment => !closedBefore.includes(segment))
     for (const segment of closedBefore) operations.push(...this.#putClosed(segment))
     for (const capture of ready) if (capture.isRoll) operations.push(catalog.putProducerState(capture.offset, capture.producerState))
-    const replaced = this.#floatingState
+    const replaced = this.#midSegmentSnapshotOffset
     const stays = ready.some(capture => capture.offset === replaced && (capture.isRoll || capture === last))
     if (replaced !== undefined && !stays) operations.push(catalog.deleteProducerState(replaced))
-    this.#floatingState = last.position > 0 ? last.offset : undefined
+    this.#midSegmentSnapshotOffset = last.position > 0 ? last.offset : undefined
     operations.push(catalog.putProducerState(last.offset, last.producerState))
     operations.push(...catalog.putPage(last.segment, last.position), ...catalog.putAborted(last.segment, last.abortedCount))
     const { position, offset: nextOffset, maxTimestamp, firstTimestamp, fileEdition, abortedCount } = last
@@ -330,7 +330,7 @@ export class Checkpoints {
   #write(operations: readonly KvOperation[], sync: boolean): void {
     if (operations.length === 0) return
     const write = this.#catalog.write(operations, { sync }).catch((error: Error) => {
-      if (!mayBeLeftOut(error)) return this.#fail(error)
+      if (!isIgnorableIndexError(error)) return this.#fail(error)
       this.#suspended = true
       this.#logger.log('warn', 'suspended checkpoints', { error, effect: 'no records are lost, but the next start takes longer' })
     })

@@ -65,7 +65,7 @@ export interface DurableLogState {
 }
 
 /** Values that are written together with a new edition. undefined: the old value stays. */
-export type EditionFacts = { readonly [Fact in 'comparedTo' | 'flushedTo']?: number | undefined }
+export type EditionOffsets = { readonly [Field in 'comparedTo' | 'flushedTo']?: number | undefined }
 
 const MARKS = ['created', 'loose', 'damaged', 'gaps', 'startLost', 'uncompared'] as const
 const PREFIX = Buffer.from('log/')
@@ -175,17 +175,17 @@ export class DurableState {
     return this.#write([this.#putEdition(edition), { type: 'put', key: this.#key(KIND.created), value: EMPTY }])
   }
 
-  setEdition(edition: Edition, facts: EditionFacts): Promise<void> {
+  setEdition(edition: Edition, offsets: EditionOffsets): Promise<void> {
     const operations = [this.#putEdition(edition)]
-    for (const fact of ['comparedTo', 'flushedTo'] as const) {
-      const offset = facts[fact]
-      if (offset !== undefined) operations.push(this.#putOffset(KIND[fact], offset))
+    for (const field of ['comparedTo', 'flushedTo'] as const) {
+      const offset = offsets[field]
+      if (offset !== undefined) operations.push(this.#putOffset(KIND[field], offset))
     }
     return this.#write(operations)
   }
 
   #putEdition({ history, rewrites, earlier }: Edition): KvOperation {
-    const numbers = [history, rewrites, ...earlier.flatMap(it => [it.history, it.heldTo])]
+    const numbers = [history, rewrites, ...earlier.flatMap(it => [it.history, it.keptEndOffset])]
     return { type: 'put', key: this.#key(KIND.edition), value: Buffer.concat(numbers.map(float64)) }
   }
 
@@ -226,8 +226,9 @@ export class DurableState {
 }
 
 function decodeEdition(value: Buffer): Edition {
-  const earlier: { history: number; heldTo: number }[] = []
-  for (let at = 16; at + 16 <= value.length; at += 16) earlier.push({ history: value.readDoubleBE(at), heldTo: value.readDoubleBE(at + 8) })
+  const earlier: { history: number; keptEndOffset: number }[] = []
+  for (let at = 16; at + 16 <= value.length; at += 16)
+    earlier.push({ history: value.readDoubleBE(at), keptEndOffset: value.readDoubleBE(at + 8) })
   return { history: value.readDoubleBE(0), rewrites: value.readDoubleBE(8), earlier }
 }
 

@@ -30,14 +30,14 @@ export function isFolderName(name: string): boolean {
 
 /** Names in use in the folder of all logs: those of existing folders, and those of open logs, whose folder may not exist yet. */
 export class FolderNames {
-  readonly #there: Set<string>
+  readonly #existing: Set<string>
   readonly #reserved = new Set<string>()
   /** All names in lower case, and how often each occurs. */
   readonly #folded = new Map<string, number>()
 
-  constructor(there: readonly string[]) {
-    this.#there = new Set(there)
-    for (const name of this.#there) this.#count(name, 1)
+  constructor(existing: readonly string[]) {
+    this.#existing = new Set(existing)
+    for (const name of this.#existing) this.#count(name, 1)
   }
 
   /** The folder name of a log. It stays the same while the name is reserved or the folder exists. */
@@ -52,12 +52,12 @@ export class FolderNames {
 
   /** Whether there may be a folder of this name. */
   has(name: string): boolean {
-    return this.#there.has(name)
+    return this.#existing.has(name)
   }
 
   /** Names of folders that may exist. */
   all(): string[] {
-    return [...this.#there].sort()
+    return [...this.#existing].sort()
   }
 
   reserve(name: string): void {
@@ -70,16 +70,16 @@ export class FolderNames {
   }
 
   made(name: string): void {
-    if (!this.#there.has(name)) this.#count(name, 1)
-    this.#there.add(name)
+    if (!this.#existing.has(name)) this.#count(name, 1)
+    this.#existing.add(name)
   }
 
   removed(name: string): void {
-    if (this.#there.delete(name)) this.#count(name, -1)
+    if (this.#existing.delete(name)) this.#count(name, -1)
   }
 
   #isTaken(name: string): boolean {
-    return this.#there.has(name) || this.#reserved.has(name)
+    return this.#existing.has(name) || this.#reserved.has(name)
   }
 
   #count(name: string, by: 1 | -1): void {

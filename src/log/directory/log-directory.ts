@@ -9,7 +9,7 @@ import type { Catalog } from '../segments/catalog.ts'
 import { type Edition, newHistory } from '../segments/edition.ts'
 import type { OpenSegments } from '../segments/open-segments.ts'
 import { Segment, type SegmentPlace } from '../segments/segment.ts'
-import type { DurableState, EditionFacts } from './durable-state.ts'
+import type { DurableState, EditionOffsets } from './durable-state.ts'
 import type { SetAside } from './set-aside.ts'
 
 const IDENTITY_FILE = 'partition.metadata'
@@ -86,7 +86,7 @@ export class LogDirectory implements SegmentPlace {
   }
 
   /** The folder exists and belongs to this log. */
-  get isThere(): boolean {
+  get exists(): boolean {
     return this.#folder === 'ours'
   }
 
@@ -98,21 +98,21 @@ export class LogDirectory implements SegmentPlace {
   /**
    * The log's end is about to be cut, or the log begins anew, so the catalog's entries for its files become invalid. Durable when it
    * settles.
-   * @param heldTo  the records below it stay; undefined: none, or unknown
+   * @param keptEndOffset  the records below it stay; undefined: none, or unknown
    */
-  beginHistory(heldTo: number | undefined, facts: EditionFacts): Promise<void> {
-    const after = heldTo === undefined ? undefined : { edition: this.catalog.edition, heldTo }
-    return this.#begin(newHistory(this.#random, after), facts)
+  beginHistory(keptEndOffset: number | undefined, offsets: EditionOffsets): Promise<void> {
+    const after = keptEndOffset === undefined ? undefined : { edition: this.catalog.edition, keptEndOffset }
+    return this.#begin(newHistory(this.#random, after), offsets)
   }
 
   /** Compacted files are about to replace others, so the catalog's entries for the log's files become invalid. Durable when it settles. */
-  beginRewrite(facts: EditionFacts): Promise<void> {
+  beginRewrite(offsets: EditionOffsets): Promise<void> {
     const { edition } = this.catalog
-    return this.#begin({ ...edition, rewrites: edition.rewrites + 1 }, facts)
+    return this.#begin({ ...edition, rewrites: edition.rewrites + 1 }, offsets)
   }
 
-  async #begin(edition: Edition, facts: EditionFacts): Promise<void> {
-    await this.durable.setEdition(edition, facts)
+  async #begin(edition: Edition, offsets: EditionOffsets): Promise<void> {
+    await this.durable.setEdition(edition, offsets)
     this.catalog.edition = edition
   }
 
@@ -120,7 +120,7 @@ export class LogDirectory implements SegmentPlace {
    * Marks the log durably as damaged, and clears its catalog. This comes before any cut: after a crash in between, the log would else look
    * smaller but undamaged.
    */
-  async distrust(localStartOffset: number): Promise<void> {
+  async markDamaged(localStartOffset: number): Promise<void> {
     await this.durable.setMark('damaged', true)
     await this.durable.setLocalStartOffset(localStartOffset)
     await this.beginHistory(undefined, { flushedTo: 0 })
@@ -196,7 +196,7 @@ export class LogDirectory implements SegmentPlace {
    * Makes the names in the folder durable. The first time also the folder, its identity file, and the note in `meta` that the log has
    * files.
    */
-  async makeNamesDurable(isFirst: boolean): Promise<void> {
+  async syncDirectory(isFirst: boolean): Promise<void> {
     const identity = this.#identity ?? (isFirst ? await this.disk.open(`${this.path}/${IDENTITY_FILE}`, 'readWrite') : undefined)
     this.#identity = undefined
     const folder = identity === undefined ? Promise.resolve() : flushFile(identity).then(() => identity.close())

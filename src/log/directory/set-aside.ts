@@ -80,7 +80,7 @@ export class SetAside {
       await this.#disk.makeDirectory(parent)
       await this.#disk.rename(path, to)
     })
-    await this.#syncNames(parent)
+    await this.#syncParents(parent)
     await this.#disk.syncDirectory(parentOf(path))
     return to
   }
@@ -92,7 +92,7 @@ export class SetAside {
   /** Makes everything in this folder durable. */
   async finish(folder: string): Promise<void> {
     await this.#disk.syncDirectory(folder)
-    await this.#syncNames(parentOf(folder))
+    await this.#syncParents(parentOf(folder))
   }
 
   /** Runs `work`, which fills the new folder `parent`. If the disk is full, the folder is deleted, and the next try makes another one. */
@@ -105,7 +105,7 @@ export class SetAside {
     }
   }
 
-  async #syncNames(numbered: string): Promise<void> {
+  async #syncParents(numbered: string): Promise<void> {
     await this.#disk.syncDirectory(numbered)
     await this.#disk.syncDirectory(this.#root)
     await this.#disk.syncDirectory(parentOf(this.#root))

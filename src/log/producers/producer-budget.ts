@@ -45,7 +45,7 @@ export class ProducerBudget {
       state.producers.size - this.#logLimit,
       Math.min(this.#total - this.#nodeLimit, state.producers.size - this.#logShare),
     )
-    if (over > 0) this.#total -= state.forgetSilent(over)
+    if (over > 0) this.#total -= state.evictIdle(over)
     this.#counts.set(state, state.producers.size)
   }
 

@@ -51,13 +51,13 @@ export function decodeProducers(b: Buffer): ProducerState | undefined {
     const at = p + i * TRANSACTION_BYTES
     return { producerId: b.readDoubleBE(at), firstOffset: b.readDoubleBE(at + 8), lastOffset: b.readDoubleBE(at + 16) }
   })
-  for (const { producerId, transactionFirstOffset: firstOffset } of openOnes(state)) {
+  for (const { producerId, transactionFirstOffset: firstOffset } of withOpenTransaction(state)) {
     state.openTransactions.set(firstOffset, { producerId, firstOffset })
   }
   return state
 }
 
-function openOnes(state: ProducerState): Producer[] {
+function withOpenTransaction(state: ProducerState): Producer[] {
   const open = [...state.producers.values()].filter(producer => producer.transactionFirstOffset >= 0)
   return open.sort((a, b) => a.transactionFirstOffset - b.transactionFirstOffset)
 }
@@ -87,7 +87,7 @@ function readProducer(b: Buffer, p: number): Producer {
     epoch: b.readInt16BE(p + 8),
     coordinatorEpoch: b.readInt32BE(p + 10),
     lastTimestamp: b.readDoubleBE(p + 14),
-    heardMs: b.readDoubleBE(p + 14),
+    lastSeenMs: b.readDoubleBE(p + 14),
     transactionFirstOffset: b.readDoubleBE(p + 22),
     startSequence: b.readInt32BE(p + 30),
     batches: Array.from({ length: batchCount }, (_, i) => readBatch(b, p + PRODUCER_BYTES + i * BATCH_BYTES)),

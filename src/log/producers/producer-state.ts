@@ -38,7 +38,7 @@ export interface Producer {
   /** Timestamp of the last batch or marker, in milliseconds since 1970. */
   lastTimestamp: number
   /** Time when the last batch or marker arrived, in milliseconds since 1970; after a restart its timestamp. */
-  heardMs: number
+  lastSeenMs: number
   /** First offset of the open transaction; -1: none is open. */
   transactionFirstOffset: number
   /**
@@ -92,7 +92,7 @@ export const NO_BATCHES: readonly RememberedBatch[] = []
 /** The order of silence is kept from this many producers on. With fewer of them, producer-budget.ts forgets none. */
 const ORDERED_FROM = 500
 /** Longer than clients try to deliver a batch. */
-const SPARED_MS = 3_600_000
+const EXPIRY_GRACE_MS = 3_600_000
 const MAX_SEQUENCE = 0x7fffffff
 const MAX_EPOCH = 0x7fff
 const APPEND: Judgement = { type: 'append' }
@@ -162,7 +162,7 @@ export class ProducerState {
       producer.startSequence = 0
     }
     producer.lastTimestamp = it.timestamp
-    producer.heardMs = now
+    producer.lastSeenMs = now
     if (it.type === 'marker') return this.#endTransaction(producer, it)
 
     const { firstSequence, lastSequence, baseOffset, lastOffset, timestamp } = it
@@ -208,7 +208,7 @@ export class ProducerState {
   }
 
   /** Forgets up to `count` producers without an open transaction, those silent longest first. @returns how many */
-  forgetSilent(count: number): number {
+  evictIdle(count: number): number {
     let removed = 0
     for (const producer of this.producers.values()) {
       if (removed === count) break
@@ -223,16 +223,16 @@ export class ProducerState {
    * For a state that was read from the disk, where only timestamps tell when a producer was heard. A producer of old records may be
    * about to send its last batches again, so none is forgotten for a while.
    */
-  spare(o: { now: number; expirationMs: number }): void {
-    const heardMs = o.now - Math.max(0, o.expirationMs - SPARED_MS)
-    for (const producer of this.producers.values()) producer.heardMs = Math.max(producer.heardMs, heardMs)
+  postponeExpiry(o: { now: number; expirationMs: number }): void {
+    const lastSeenMs = o.now - Math.max(0, o.expirationMs - EXPIRY_GRACE_MS)
+    for (const producer of this.producers.values()) producer.lastSeenMs = Math.max(producer.lastSeenMs, lastSeenMs)
   }
 
   /** Forgets producers without an open transaction that have been silent for expirationMs. @returns how many */
   removeExpired(o: { now: number; expirationMs: number }): number {
     let removed = 0
     for (const producer of this.producers.values()) {
-      if (producer.transactionFirstOffset >= 0 || o.now - producer.heardMs < o.expirationMs) continue
+      if (producer.transactionFirstOffset >= 0 || o.now - producer.lastSeenMs < o.expirationMs) continue
       this.producers.delete(producer.producerId)
       removed++
     }
@@ -248,7 +248,14 @@ export class ProducerState {
       }
       return known
     }
-    const nothing = { coordinatorEpoch: -1, lastTimestamp: -1, heardMs: -1, transactionFirstOffset: -1, startSequence: -1, leaderEpoch: -1 }
+    const nothing = {
+      coordinatorEpoch: -1,
+      lastTimestamp: -1,
+      lastSeenMs: -1,
+      transactionFirstOffset: -1,
+      startSequence: -1,
+      leaderEpoch: -1,
+    }
     const producer: Producer = { producerId, epoch, ...nothing, batches: NO_BATCHES, batchesOfFormerLeaders: NO_BATCHES }
     this.producers.set(producerId, producer)
     return producer

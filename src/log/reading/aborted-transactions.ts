@@ -5,7 +5,7 @@ import type { Segment } from '../segments/segment.ts'
 import { producersAt, replaySegment } from '../state/replay.ts'
 import type { LogState } from '../state/state.ts'
 import { segmentAt } from './cold-reader.ts'
-import { guarded } from './read-guard.ts'
+import { guardedRead } from './read-guard.ts'
 
 export interface ReadRange {
   readonly startOffset: number
@@ -21,7 +21,7 @@ export function abortedWithin(log: LogState, range: ReadRange): readonly Aborted
   const found: AbortedTransaction[] = []
   for (const segment of segmentsFrom(log, range)) {
     if (segment.aborted.count === 0) continue
-    if (!segment.aborted.isComplete) return guarded(log, () => loadWithin(log, range))
+    if (!segment.aborted.isComplete) return guardedRead(log, () => loadWithin(log, range))
     if (collect(segment, range, found)) break
   }
   return inOrder(found)
@@ -73,11 +73,11 @@ function inOrder(found: AbortedTransaction[]): readonly AbortedTransaction[] {
  */
 async function completeAborted(log: LogState, segment: Segment): Promise<void> {
   const { aborted } = segment
-  const { cutCount } = segment
+  const { truncationCount } = segment
   const { missingCount } = aborted
   let older = missingCount === UNKNOWN_COUNT ? [] : await log.directory.catalog.loadAborted(segment.baseOffset, segment.fileEdition)
   if (missingCount === UNKNOWN_COUNT || older.length < missingCount) older = await findInBatches(log, segment)
-  if (segment.cutCount === cutCount) aborted.complete(older)
+  if (segment.truncationCount === truncationCount) aborted.complete(older)
 }
 
 async function findInBatches(log: LogState, segment: Segment): Promise<AbortedTransaction[]> {

@@ -4,9 +4,9 @@ import { isMissing } from '../../env/files.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
 import * as batch from '../../protocol/batch.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
-import { soundPart } from '../batches/verify.ts'
+import { validPrefix } from '../batches/verify.ts'
 import { DamagedLogError, type LogSlice, type ReadBounds } from '../batches/walk.ts'
-import { type ReadAhead, SOON_MS } from '../segments/read-ahead.ts'
+import { FAST_READER_MS, type ReadAhead } from '../segments/read-ahead.ts'
 import { type ColdSlice, readSegment } from '../segments/read-segment.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { LogState, ReadCursor } from '../state/state.ts'
@@ -45,12 +45,12 @@ async function readOn(log: LogState, segments: readonly Segment[], o: ReadBounds
     const segment = segments[at]!
     const cursor = log.reads.cursors?.get(o.offset)
     log.reads.cursors?.delete(o.offset)
-    const { cutCount } = segment
+    const { truncationCount } = segment
     const slice =
-      (await cursor?.ahead?.take(o)) ?? (await readSoundly(log, segment, o, cursor?.segment === segment ? cursor.position : undefined))
+      (await cursor?.ahead?.take(o)) ?? (await readVerified(log, segment, o, cursor?.segment === segment ? cursor.position : undefined))
     const { endPosition } = slice
     if (slice.sizeBytes > 0) {
-      return segment.cutCount === cutCount ? remember(log, o, slice, segment, cursor) : slice
+      return segment.truncationCount === truncationCount ? remember(log, o, slice, segment, cursor) : slice
     }
     // Compaction may have removed the end of a segment, then the next one is read. Else there is nothing within the bounds.
     if (endPosition < segment.writtenBytes) break
@@ -59,11 +59,11 @@ async function readOn(log: LogState, segments: readonly Segment[], o: ReadBounds
 }
 
 /** The valid batches of `readSegment`. @throws DamagedLogError when there are only damaged ones */
-async function readSoundly(log: LogState, segment: Segment, o: ReadBounds, position: number | undefined): Promise<ColdSlice> {
+async function readVerified(log: LogState, segment: Segment, o: ReadBounds, position: number | undefined): Promise<ColdSlice> {
   const slice = await readSegment(segment, o, position)
   if (slice.sizeBytes === 0) return slice
-  const sound = soundPart(slice, o.offset, log)
-  return { ...sound, bufferRefs: slice.bufferRefs, endPosition: slice.endPosition - (slice.sizeBytes - sound.sizeBytes) }
+  const valid = validPrefix(slice, o.offset, log)
+  return { ...valid, bufferRefs: slice.bufferRefs, endPosition: slice.endPosition - (slice.sizeBytes - valid.sizeBytes) }
 }
 
 /** The log was cut, closed, or some of its segments were replaced. */
@@ -79,9 +79,9 @@ export function forgetCursors({ reads }: LogState): void {
 function remember(log: LogState, o: ReadBounds, slice: ColdSlice, segment: Segment, last: ReadCursor | undefined): ColdSlice {
   const { reads } = log
   const { nextOffset, endPosition, bufferRefs = [] } = slice
-  const { clock } = log.world.env
+  const { clock } = log.shared.env
   // A batch beyond the limit is read only when it is asked for, because the budget does not know its size.
-  const isFast = last !== undefined && clock.now() - last.at < SOON_MS && slice.sizeBytes <= o.maxBytes
+  const isFast = last !== undefined && clock.now() - last.at < FAST_READER_MS && slice.sizeBytes <= o.maxBytes
   const cursor: ReadCursor = { segment, position: endPosition, at: clock.now(), ahead: undefined }
   reads.cursors ??= new Map()
   reads.cursors.get(nextOffset)?.ahead?.drop()
@@ -103,10 +103,10 @@ function remember(log: LogState, o: ReadBounds, slice: ColdSlice, segment: Segme
 function readAhead(log: LogState, o: ReadBounds, { segment, position }: ReadCursor): ReadAhead | undefined {
   const isAtEnd = position >= segment.writtenBytes || o.offset >= o.endOffset || log.hotTail.holds(o.offset)
   if (isAtEnd) return undefined
-  const { cutCount } = segment
-  return log.world.readAheads.start(Math.min(o.maxBytes, segment.writtenBytes - position), async () => {
-    const slice = await readSoundly(log, segment, o, position)
-    if (segment.cutCount === cutCount) return slice
+  const { truncationCount } = segment
+  return log.shared.readAheads.start(Math.min(o.maxBytes, segment.writtenBytes - position), async () => {
+    const slice = await readVerified(log, segment, o, position)
+    if (segment.truncationCount === truncationCount) return slice
     releaseAll(slice.bufferRefs ?? [])
     throw new DamagedLogError(`${segment.path} was truncated during the read`)
   })

@@ -23,7 +23,7 @@ export function beginReplacing({ reads }: LogState): () => void {
 }
 
 /** @param read  may be called more than once. @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE */
-export async function guarded<T>(log: LogState, read: () => Promise<T>): Promise<T> {
+export async function guardedRead<T>(log: LogState, read: () => Promise<T>): Promise<T> {
   const { reads } = log
   for (;;) {
     const before = reads.replacedCount
@@ -31,16 +31,16 @@ export async function guarded<T>(log: LogState, read: () => Promise<T>): Promise
       return await read()
     } catch (error) {
       const isGone = isMissing(error)
-      if (!isGone || (reads.replacing === undefined && reads.replacedCount === before)) throw answerTo(log, error)
+      if (!isGone || (reads.replacing === undefined && reads.replacedCount === before)) throw toKafkaError(log, error)
       await reads.replacing
     }
   }
 }
 
-function answerTo(log: LogState, error: unknown): unknown {
+function toKafkaError(log: LogState, error: unknown): unknown {
   if (!(error instanceof EnvError || error instanceof DamagedLogError || error instanceof ProtocolError)) return error
   const { name } = log.directory
-  log.world.env.logger.log('error', 'failed to read a log', { ...name, error })
+  log.shared.env.logger.log('error', 'failed to read a log', { ...name, error })
   if (error instanceof DamagedLogError) foundDamage(log, error)
   const code = error instanceof ProtocolError ? CORRUPT_MESSAGE : KAFKA_STORAGE_ERROR
   return new KafkaError(code, `The log of ${name.topic}-${name.partition} cannot be read: ${error.message}`, { cause: error })

@@ -2,7 +2,7 @@
 // - new: the log has never had records.
 // - clean: nothing is damaged. After an orderly close the checkpoint is trusted, else everything after it is read and checked.
 // - torn: the first damage lies at or after the checkpoint, among bytes that may have been unflushed. The log ends before it. The rest is
-//   deleted only if it is an unfinished end (lost-end.ts). Else it is set aside, and the mark `loose` lets other replicas lead first.
+//   deleted only if it is an unfinished end (torn-tail.ts). Else it is set aside, and the mark `loose` lets other replicas lead first.
 // - corrupt: any other damage. The bytes from there on are set aside, and a mark in `meta` stays until somebody accepts the rest. Until
 //   then the caller does not serve the log.
 // The catalog is a cache and may be older than the files, so only its entries for their present edition are used (../segments/edition.ts).
@@ -24,12 +24,12 @@ import { SET_ASIDE_ADVICE } from '../directory/set-aside.ts'
 import { decodeProducers } from '../producers/producer-snapshot.ts'
 import { ProducerState } from '../producers/producer-state.ts'
 import { abortedFrom, UNKNOWN_COUNT } from '../segments/aborted-index.ts'
-import { type CatalogContents, type Checkpoint, type ClosedSegment, type Knowledge, saidOf } from '../segments/catalog.ts'
-import { UNKNOWN, UNNAMED } from '../segments/edition.ts'
+import { type CatalogContents, type Checkpoint, type ClosedSegment, entriesValidFor, type ValidEntries } from '../segments/catalog.ts'
+import { FIRST_RELEASE_EDITION, UNKNOWN } from '../segments/edition.ts'
 import { baseOffsetOf, type Segment } from '../segments/segment.ts'
 import { type EpochEntry, LeaderEpochs } from '../state/epochs.ts'
 import { rebuildProducers } from '../state/replay.ts'
-import { holdsBatch } from './lost-end.ts'
+import { mayHoldBatch } from './torn-tail.ts'
 
 export type Verdict = 'new' | 'clean' | 'torn' | 'corrupt'
 
@@ -40,7 +40,7 @@ export interface RecoveredLog extends FoundCatalog, FoundFiles {
   readonly producers: ProducerState
   readonly epochs: readonly EpochEntry[]
   /** The catalog matches all of this. */
-  readonly catalogIsRight: boolean
+  readonly isCatalogCurrent: boolean
 }
 
 /** Number of files whose sizes are asked for at the same time. */
@@ -87,7 +87,7 @@ class Recovery {
   readonly #state: DurableLogState
   readonly #contents: CatalogContents
   /** The entries of `contents` that are valid for the present files. */
-  #known: Knowledge
+  #known: ValidEntries
   readonly #clean: boolean
   readonly #maxLeaderEpoch: number
   #checkpoint: Checkpoint | undefined
@@ -97,7 +97,7 @@ class Recovery {
   /** File sizes by base offset. Empty when all files are read anyway. */
   #sizes: ReadonlyMap<number, number> = new Map()
   /** A file differs from its entry in the catalog. */
-  #foundNew = false
+  #differsFromCatalog = false
   readonly #epochs: LeaderEpochs
   #epochsChanged = false
   /** The producer state at the present position of the scan; undefined after batches were skipped. */
@@ -105,7 +105,7 @@ class Recovery {
   #scanning = false
   #damage: Damage | undefined
   /** Why the log is corrupt wherever its damage lies: records are missing without a trace, or the metadata are older than the log. */
-  #lost: string | undefined
+  #lossReason: string | undefined
 
   constructor(directory: LogDirectory, config: LogConfig, o: LoadedLog & RecoveryOptions) {
     this.#directory = directory
@@ -115,8 +115,8 @@ class Recovery {
     this.#clean = o.clean
     this.#maxLeaderEpoch = o.maxLeaderEpoch
     const { catalog } = directory
-    catalog.edition = o.state.edition ?? (o.state.marks.has('created') ? UNNAMED : catalog.edition)
-    this.#known = saidOf(catalog.edition, o.contents)
+    catalog.edition = o.state.edition ?? (o.state.marks.has('created') ? FIRST_RELEASE_EDITION : catalog.edition)
+    this.#known = entriesValidFor(catalog.edition, o.contents)
     this.#checkpoint = this.#known.checkpoint
     this.#epochs = new LeaderEpochs(o.state.epochs)
   }
@@ -127,11 +127,11 @@ class Recovery {
   async trust(): Promise<RecoveredLog | undefined> {
     if (!this.#clean) return undefined
     const isOfFirstRelease = this.#state.edition === undefined && this.#contents.checkpoint?.edition === UNKNOWN
-    const known = isOfFirstRelease ? saidAtItsClose(this.#contents) : this.#known
+    const known = isOfFirstRelease ? firstReleaseEntries(this.#contents) : this.#known
     const { checkpoint } = known
     if (checkpoint === undefined || !checkpoint.closed) return undefined
     const closed = known.segments.filter(({ baseOffset }) => baseOffset < checkpoint.segmentBase)
-    if (!this.#isWhole(closed, checkpoint) || (await this.#goesOn(checkpoint, closed.length > 0))) return undefined
+    if (!this.#isWhole(closed, checkpoint) || (await this.#continuesPast(checkpoint, closed.length > 0))) return undefined
     for (const known of closed) {
       const segment = this.#directory.segment(known.baseOffset)
       segment.restore({ ...known, indexedFrom: known.sizeBytes })
@@ -154,7 +154,7 @@ class Recovery {
     if (this.#segments.length > 0) this.#directory.trustFolder()
     this.#known = known
     this.#checkpoint = checkpoint
-    this.#foundNew = isOfFirstRelease
+    this.#differsFromCatalog = isOfFirstRelease
     return this.#result(checkpoint.nextOffset, this.#state.marks.has('damaged') ? 'corrupt' : 'clean', !isOfFirstRelease)
   }
 
@@ -162,7 +162,7 @@ class Recovery {
    * Whether there are segments after the checkpoint, because the catalog is older than the files. The next segment begins where the log
    * ended then. In an empty log it may begin before that, because a follower appends whole batches.
    */
-  async #goesOn({ nextOffset, position }: Checkpoint, hasClosed: boolean): Promise<boolean> {
+  async #continuesPast({ nextOffset, position }: Checkpoint, hasClosed: boolean): Promise<boolean> {
     if (nextOffset < this.#state.localStartOffset) return true
     if (position > 0 || hasClosed) return (await this.#fileSize(this.#directory.segment(nextOffset))) !== -1
     const found = await this.#directory.identify()
@@ -211,7 +211,7 @@ class Recovery {
     if (this.#checkpoint !== undefined) this.#sizes = await this.#sizesOf(bases.map(base => this.#directory.segment(base)))
     let expected = bases[0] ?? this.#state.localStartOffset
     if (expected > this.#state.localStartOffset) {
-      this.#lost = `the first segment starts at offset ${expected}, but the log should start at ${this.#state.localStartOffset}`
+      this.#lossReason = `the first segment starts at offset ${expected}, but the log should start at ${this.#state.localStartOffset}`
       this.#state.localStartOffset = expected
       this.#state.marks.add('startLost')
     }
@@ -230,7 +230,7 @@ class Recovery {
     }
     const flushed = this.#flushedTo
     if (this.#damage === undefined && expected < flushed)
-      this.#lost ??= `the log ends at offset ${expected}, but was flushed up to ${flushed}`
+      this.#lossReason ??= `the log ends at offset ${expected}, but was flushed up to ${flushed}`
     return this.#judge(names.length === 0)
   }
 
@@ -244,7 +244,7 @@ class Recovery {
     }
     if (found === 'foreign') await directory.setAsideFolder()
     if (this.#state.marks.has('created'))
-      this.#lost = found === 'missing' ? 'the folder is missing' : 'the folder does not have the id of this topic'
+      this.#lossReason = found === 'missing' ? 'the folder is missing' : 'the folder does not have the id of this topic'
     return []
   }
 
@@ -252,7 +252,7 @@ class Recovery {
   async #setAsideFolder(name: string): Promise<void> {
     const to = await this.#directory.setAside.moveDirectory(`${this.#directory.path}/${name}`)
     this.#directory.logger.log('warn', 'set aside a folder in a log', { ...this.#directory.name, folder: name, to })
-    if (baseOffsetOf(name) !== undefined) this.#lost = `the segment ${name} is a folder`
+    if (baseOffsetOf(name) !== undefined) this.#lossReason = `the segment ${name} is a folder`
   }
 
   /** Finishes a deletion that a crash interrupted: deletes the segments that lie wholly below the log start. */
@@ -280,7 +280,7 @@ class Recovery {
   async #scanSegment(segment: Segment, known: KnownPart | undefined): Promise<void> {
     this.#scanned.add(segment)
     const fileSize = (await segment.open()).size
-    if (fileSize !== known?.sizeBytes) this.#foundNew = true
+    if (fileSize !== known?.sizeBytes) this.#differsFromCatalog = true
     const knownBytes = known?.sizeBytes ?? 0
     const isShort = knownBytes > fileSize
     const from = isShort ? 0 : knownBytes
@@ -335,7 +335,7 @@ class Recovery {
     if (epoch >= this.#epochs.latestEpoch && epoch <= this.#maxLeaderEpoch && !goesBack) return undefined
     const fault = `the batch at offset ${batch.baseOffset(b, p)} has leader epoch ${epoch}`
     if (!goesBack && epoch > this.#maxLeaderEpoch && epoch <= this.#maxLeaderEpoch + MAX_LOST_EPOCHS)
-      this.#lost ??= `${fault} and is intact, but the latest epoch in the metadata is ${this.#maxLeaderEpoch}: the metadata has lost changes, or is an old copy`
+      this.#lossReason ??= `${fault} and is intact, but the latest epoch in the metadata is ${this.#maxLeaderEpoch}: the metadata has lost changes, or is an old copy`
     return `${fault}, expected ${known}`
   }
 
@@ -361,21 +361,21 @@ class Recovery {
 
   async #judge(nothingThere: boolean): Promise<RecoveredLog> {
     const damage = this.#damage
-    const bytesBehind = damage === undefined ? 0 : await this.#bytesBehind(damage)
+    const tailBytes = damage === undefined ? 0 : await this.#tailBytes(damage)
     let verdict: Verdict = 'clean'
-    if (damage !== undefined) verdict = this.#isTorn(damage, bytesBehind) ? 'torn' : 'corrupt'
+    if (damage !== undefined) verdict = this.#isTorn(damage, tailBytes) ? 'torn' : 'corrupt'
     else if (nothingThere) verdict = 'new'
-    if (this.#lost !== undefined) verdict = 'corrupt'
-    const place = damage && { segment: damage.segment.baseOffset, position: damage.position, bytes: bytesBehind }
+    if (this.#lossReason !== undefined) verdict = 'corrupt'
+    const place = damage && { segment: damage.segment.baseOffset, position: damage.position, bytes: tailBytes }
     const fields = {
       ...this.#directory.name,
-      reason: this.#lost ?? damage?.reason ?? 'the log ends below its last high watermark',
+      reason: this.#lossReason ?? damage?.reason ?? 'the log ends below its last high watermark',
       ...place,
     }
     const isDoubtful = verdict !== 'corrupt' && (await this.#mayLackAcknowledged())
     if (verdict === 'corrupt') {
       this.#directory.logger.log('error', 'found a corrupt log', fields)
-      await this.#distrust()
+      await this.#markDamaged()
     } else if (isDoubtful) {
       const offsets = { logEndOffset: this.#endOffset, highWatermark: this.#highWatermark }
       this.#directory.logger.log('warn', 'found a log that may have lost acknowledged records at its end', { ...fields, ...offsets })
@@ -383,18 +383,18 @@ class Recovery {
     } else if (verdict === 'torn') this.#directory.logger.log('info', 'cut a torn log', fields)
     if (damage !== undefined) {
       if (verdict === 'torn') await this.#directory.beginHistory(damage.offset, { flushedTo: this.#flushedTo })
-      this.#foundNew = true
-      await this.#cut(damage, { keepsRest: verdict === 'corrupt' || isDoubtful })
+      this.#differsFromCatalog = true
+      await this.#truncate(damage, { keepsRest: verdict === 'corrupt' || isDoubtful })
     }
     return this.#finish(this.#state.marks.has('damaged') ? 'corrupt' : verdict)
   }
 
   /** Marks are set in memory first: if a full disk makes the opening fail, the caller must still know them. */
-  async #distrust(): Promise<void> {
+  async #markDamaged(): Promise<void> {
     this.#state.marks.add('damaged')
     this.#checkpoint = undefined
     if (this.#state.marks.has('startLost')) await this.#mark('startLost')
-    await this.#directory.distrust(this.#state.localStartOffset)
+    await this.#directory.markDamaged(this.#state.localStartOffset)
   }
 
   #mark(mark: Mark): Promise<void> {
@@ -414,7 +414,7 @@ class Recovery {
     if (damage === undefined) return false
     for (const segment of this.#segments.slice(this.#segments.indexOf(damage.segment))) {
       const from = segment === damage.segment ? damage : { position: 0, offset: segment.baseOffset }
-      if (await segment.use(file => holdsBatch(file, from))) return true
+      if (await segment.use(file => mayHoldBatch(file, from))) return true
     }
     return false
   }
@@ -432,30 +432,30 @@ class Recovery {
     return Math.max(this.#checkpoint?.nextOffset ?? 0, this.#state.flushedTo ?? 0)
   }
 
-  #isTorn(damage: Damage, bytesBehind: number): boolean {
+  #isTorn(damage: Damage, tailBytes: number): boolean {
     // The damage was found before, by a read or by an opening that a crash interrupted, and the bytes were not set aside yet.
     if (this.#state.marks.has('damaged')) return false
-    if (this.#clean || this.#lost !== undefined || damage.offset < this.#flushedTo) return false
-    return this.#state.marks.has('loose') || bytesBehind <= Math.max(UNFLUSHED_WINDOW_BYTES, this.#config.maxMessageBytes)
+    if (this.#clean || this.#lossReason !== undefined || damage.offset < this.#flushedTo) return false
+    return this.#state.marks.has('loose') || tailBytes <= Math.max(UNFLUSHED_WINDOW_BYTES, this.#config.maxMessageBytes)
   }
 
-  async #bytesBehind(damage: Damage): Promise<number> {
+  async #tailBytes(damage: Damage): Promise<number> {
     let bytes = -damage.position
     for (const segment of this.#segments.slice(this.#segments.indexOf(damage.segment))) bytes += await this.#fileSize(segment)
     return bytes
   }
 
   /** Cuts the log before the damage. @param o.keepsRest  the bytes from there on go to `set-aside` first */
-  async #cut({ segment, position, offset }: Damage, o: { readonly keepsRest: boolean }): Promise<void> {
+  async #truncate({ segment, position, offset }: Damage, o: { readonly keepsRest: boolean }): Promise<void> {
     const directory = this.#directory
     const folder = o.keepsRest ? await directory.setAside.copyEnd(directory.folderName, [segment], position) : undefined
-    const behind = this.#segments.splice(this.#segments.indexOf(segment) + 1)
+    const later = this.#segments.splice(this.#segments.indexOf(segment) + 1)
     await segment.use(async file => {
       await file.truncate(position)
       await flushFile(file)
     })
     segment.fileEdition = directory.catalog.edition
-    for (const gone of behind) {
+    for (const gone of later) {
       await gone.close()
       if (folder !== undefined) await directory.setAside.moveFile(gone.path, folder)
       else await directory.disk.remove(gone.path)
@@ -484,7 +484,7 @@ class Recovery {
     const endOffset = kept.at(-1)?.endOffset ?? localStartOffset
     for (const segment of kept) if (this.#scanned.has(segment)) await segment.use(flushFile)
     // File names as well: those of new files, and the removal of others.
-    if (this.#directory.isThere) await this.#directory.makeNamesDurable(kept.length > 0 && !this.#state.marks.has('created'))
+    if (this.#directory.exists) await this.#directory.syncDirectory(kept.length > 0 && !this.#state.marks.has('created'))
     for (const segment of kept) await segment.close()
     // An epoch that begins exactly at the end stays, although it has no records yet.
     if (this.#epochs.truncateFromEnd(endOffset + 1) || this.#epochsChanged) await this.#storeEpochs()
@@ -506,7 +506,7 @@ class Recovery {
     } catch (error) {
       if (!(error instanceof DamagedLogError)) throw error
       this.#directory.logger.log('error', 'found a corrupt log', { ...this.#directory.name, error })
-      await this.#distrust()
+      await this.#markDamaged()
       verdict = 'corrupt'
       producers = new ProducerState()
     }
@@ -517,7 +517,7 @@ class Recovery {
       producerStates: producerStates.map(({ offset }) => offset).filter(offset => !isNeeded(offset)),
     }
     const isEmpty = stale.segmentBases.length === 0 && stale.producerStates.length === 0
-    const isRight = this.#checkpoint?.nextOffset === endOffset && !this.#foundNew && isEmpty
+    const isRight = this.#checkpoint?.nextOffset === endOffset && !this.#differsFromCatalog && isEmpty
     return {
       verdict,
       state: this.#state,
@@ -528,7 +528,7 @@ class Recovery {
       checkpoint: this.#checkpoint,
       comparedTo: this.#state.comparedTo ?? compacted?.comparedTo ?? (this.#state.marks.has('gaps') ? endOffset : 0),
       cleanedTo: verdict === 'corrupt' || compacted === undefined || compacted.cleanedTo > endOffset ? 0 : compacted.cleanedTo,
-      catalogIsRight: (trusted || isRight) && verdict !== 'corrupt',
+      isCatalogCurrent: (trusted || isRight) && verdict !== 'corrupt',
       stale,
     }
   }
@@ -538,8 +538,8 @@ class Recovery {
  * The entries that the first release wrote at its last close, with only the newest producer state. They are valid if they match the
  * existing files exactly.
  */
-function saidAtItsClose(contents: CatalogContents): Knowledge {
-  const known = saidOf(UNKNOWN, contents)
+function firstReleaseEntries(contents: CatalogContents): ValidEntries {
+  const known = entriesValidFor(UNKNOWN, contents)
   return { ...known, producerStates: known.producerStates.filter(({ offset }) => offset === known.checkpoint?.nextOffset) }
 }
 

@@ -9,9 +9,9 @@ import type { LogStart } from '../directory/durable-state.ts'
 import { decodeProducers, encodeProducers } from '../producers/producer-snapshot.ts'
 import { ProducerState } from '../producers/producer-state.ts'
 import { forgetCursors, segmentAt } from '../reading/cold-reader.ts'
-import { findCut } from '../segments/cut.ts'
 import type { Segment } from '../segments/segment.ts'
-import { cutWriter, reached } from '../segments/write-queue.ts'
+import { findTruncationPoint } from '../segments/truncation-point.ts'
+import { reached, truncateWriter } from '../segments/write-queue.ts'
 import type { EpochEntry } from '../state/epochs.ts'
 import { producersAt } from '../state/replay.ts'
 import { type LogState, replaceProducers } from '../state/state.ts'
@@ -21,9 +21,9 @@ import { changeEpochs, epochsStored } from '../state/stored-epochs.ts'
  * The log ends at `upTo`, or before the batch that holds it. It becomes empty when compaction removed records below `upTo` in favour of
  * newer ones that are cut off now (after an unclean election): no replica ever had such a log, so all of it is fetched again.
  */
-export async function cutLog(log: LogState, upTo: number): Promise<void> {
+export async function truncateLog(log: LogState, upTo: number): Promise<void> {
   const { directory, checkpoints, localStartOffset } = log
-  const offset = whereCut(log, upTo)
+  const offset = truncationOffset(log, upTo)
   if (offset >= log.logEndOffset) {
     // An epoch that begins at the end has no records. If the leader does not know this epoch, asking about it again would never lead
     // further.
@@ -31,24 +31,28 @@ export async function cutLog(log: LogState, upTo: number): Promise<void> {
     return epochsStored(log)
   }
   const { segments } = log
-  await atRest(log)
+  await drainWrites(log)
   const at = segmentAt(segments, offset)
   const segment = segments[at]!
-  const cut = await findCut(segment, offset)
-  const producers = await producersAt(log, cut.endOffset)
+  const point = await findTruncationPoint(segment, offset)
+  const producers = await producersAt(log, point.endOffset)
   // The log is empty when all records that stay lie below its start.
-  const endOffset = Math.max(cut.endOffset, localStartOffset)
-  const kept = cut.endOffset < endOffset ? [] : segments.slice(0, cut.position > 0 ? at + 1 : at)
+  const endOffset = Math.max(point.endOffset, localStartOffset)
+  const kept = point.endOffset < endOffset ? [] : segments.slice(0, point.position > 0 ? at + 1 : at)
   const removed = segments.slice(kept.length).reverse()
-  const isCut = kept.at(-1) === segment
-  if (isCut) segment.cut(cut)
-  become(log, { segments: kept, logEndOffset: endOffset, producers })
-  await checkpoints.lower(isCut ? segment : directory.segment(endOffset), { kept, removed, producerState: encodeProducers(producers) })
+  const isPartlyKept = kept.at(-1) === segment
+  if (isPartlyKept) segment.truncate(point)
+  resetState(log, { segments: kept, logEndOffset: endOffset, producers })
+  await checkpoints.truncate(isPartlyKept ? segment : directory.segment(endOffset), {
+    kept,
+    removed,
+    producerState: encodeProducers(producers),
+  })
   for (const gone of removed) await gone.remove()
   if (removed.length > 0) await directory.disk.syncDirectory(directory.path)
-  if (isCut) {
+  if (isPartlyKept) {
     await segment.use(async file => {
-      await file.truncate(cut.position)
+      await file.truncate(point.position)
       await flushFile(file)
     })
   }
@@ -59,15 +63,15 @@ export async function cutLog(log: LogState, upTo: number): Promise<void> {
 }
 
 /**
- * Copies the records that `cutLog` would remove into a folder of their own. The log itself stays as it is.
+ * Copies the records that `truncateLog` would remove into a folder of their own. The log itself stays as it is.
  * @returns the folder, which only an operator deletes; or the error of a full disk, and nothing is kept
  */
-export async function keepTail(log: LogState, upTo: number): Promise<string | EnvError> {
+export async function setAsideTail(log: LogState, upTo: number): Promise<string | EnvError> {
   const { directory, segments } = log
-  await atRest(log)
-  const offset = whereCut(log, upTo)
+  await drainWrites(log)
+  const offset = truncationOffset(log, upTo)
   const at = segmentAt(segments, offset)
-  const { position } = await findCut(segments[at]!, offset)
+  const { position } = await findTruncationPoint(segments[at]!, offset)
   try {
     return await directory.setAside.copyEnd(directory.folderName, segments.slice(at), position)
   } catch (error) {
@@ -79,7 +83,7 @@ export async function keepTail(log: LogState, upTo: number): Promise<string | En
 /** Moves all segments into this folder of `set-aside`, the last one first. The log is then empty, and begins at offset 0. */
 export async function setAsideLog(log: LogState, to: string): Promise<void> {
   const { directory, segments } = log
-  await atRest(log)
+  await drainWrites(log)
   for (const segment of segments.toReversed()) {
     await segment.close()
     await directory.setAside.moveFile(segment.path, to)
@@ -95,11 +99,11 @@ export async function emptyLog(log: LogState, offset: number): Promise<void> {
   const { directory, checkpoints, segments, localStartOffset, logEndOffset } = log
   const goesBack = offset < logEndOffset
   assert(!goesBack || localStartOffset === logEndOffset, `cannot restart the log at ${offset}: it has records up to ${logEndOffset}`)
-  await atRest(log)
+  await drainWrites(log)
   // First: files that a crash leaves behind then lie below the log start, and the next open deletes them.
   if (!goesBack) await directory.durable.setLogStartOffset(offset)
   log.logStartOffset = log.localStartOffset = offset
-  become(log, { segments: [], logEndOffset: offset, producers: new ProducerState() })
+  resetState(log, { segments: [], logEndOffset: offset, producers: new ProducerState() })
   checkpoints.drop([...segments].reverse())
   changeEpochs(log, epochs => epochs.clear())
   await epochsStored(log)
@@ -131,11 +135,11 @@ export interface LocalStart extends LogStart {
 export async function restartLog(log: LogState, start: LocalStart): Promise<void> {
   const { directory, checkpoints } = log
   const { logStartOffset, localStartOffset: offset, epochs } = start
-  await cutLog(log, log.localStartOffset)
-  await atRest(log)
+  await truncateLog(log, log.localStartOffset)
+  await drainWrites(log)
   // Segments that the cut has left hold no record from the local start on.
   const { segments } = log
-  become(log, { segments: [], logEndOffset: log.logEndOffset, producers: log.producers })
+  resetState(log, { segments: [], logEndOffset: log.logEndOffset, producers: log.producers })
   checkpoints.drop(segments)
   await removeFiles(log, segments)
   await checkpoints.reset({ offset, bytes: start.producers })
@@ -146,25 +150,25 @@ export async function restartLog(log: LogState, start: LocalStart): Promise<void
   log.epochs.clear()
   for (const { epoch, startOffset } of epochs) log.epochs.assign(epoch, startOffset)
   const producers = decodeProducers(start.producers) ?? new ProducerState()
-  become(log, { segments: [], logEndOffset: offset, producers })
+  resetState(log, { segments: [], logEndOffset: offset, producers })
   producers.replicatedUpTo(offset)
 }
 
-function become(log: LogState, now: { segments: Segment[]; logEndOffset: number; producers: ProducerState }): void {
+function resetState(log: LogState, now: { segments: Segment[]; logEndOffset: number; producers: ProducerState }): void {
   log.segments = now.segments
   log.logEndOffset = now.logEndOffset
   replaceProducers(log, now.producers)
   log.hotTail.truncate(now.logEndOffset)
   if (now.segments.length === 0) log.hotTail.clear()
   forgetCursors(log)
-  cutWriter(log.writer, now.logEndOffset, now.segments)
+  truncateWriter(log.writer, now.logEndOffset, now.segments)
 }
 
-function whereCut({ checkpoints, localStartOffset }: LogState, upTo: number): number {
+function truncationOffset({ checkpoints, localStartOffset }: LogState, upTo: number): number {
   return upTo < checkpoints.comparedTo ? localStartOffset : Math.max(upTo, localStartOffset)
 }
 
-async function atRest(log: LogState): Promise<void> {
+async function drainWrites(log: LogState): Promise<void> {
   await reached(log.writer, undefined)
   await flush(log, log.writer.writtenOffset)
   await reached(log.writer, undefined)

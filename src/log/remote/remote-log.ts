@@ -5,7 +5,7 @@
 
 import { type Env, EnvError } from '../../env/env.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
-import { cutWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
+import { findWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
 import type { ReadRange } from '../reading/aborted-transactions.ts'
 import { segmentAt } from '../reading/cold-reader.ts'
 import type { TimestampedOffset } from '../reading/time-lookup.ts'
@@ -34,7 +34,7 @@ export interface LocalLog extends SourcedLog {
   locallyAborted(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]>
 }
 
-export interface RemoteWorld {
+export interface SharedRemoteResources {
   readonly env: Pick<Env, 'clock' | 'logger'>
   readonly source: RemoteSource
   readonly blocks: BlockCache
@@ -45,33 +45,33 @@ export interface RemoteWorld {
 
 /** A block that a reader waits for. */
 export interface RemoteLoad {
-  /** Calls `goOn` when the load ends, with or without success. @returns stops listening */
-  wait(goOn: () => void): () => void
+  /** Calls `onDone` when the load ends, with or without success. @returns stops listening */
+  wait(onDone: () => void): () => void
 }
 
 export class RemoteLog {
   readonly log: LocalLog
-  readonly #world: RemoteWorld
+  readonly #shared: SharedRemoteResources
   /** By the offset that was asked for. */
   readonly #loads = new Map<number, RemoteLoad>()
   readonly #failures = new Map<number, { readonly error: KafkaError; readonly untilMs: number }>()
   /** Blocks behind which the next ones were loaded. */
-  readonly #followed = new WeakSet<Block>()
+  readonly #prefetchedAfter = new WeakSet<Block>()
   /** The stable offset of the last segment, as `refresh` has found it. */
   #stable: { readonly key: string; readonly offset: number } | undefined
   /** `refresh` has seen the copies of the local records below this offset in the store. */
-  #seenOffset = 0
+  #verifiedOffset = 0
   #quietUntilMs = 0
   #isClosed = false
 
-  constructor(world: RemoteWorld, log: LocalLog) {
-    this.#world = world
+  constructor(shared: SharedRemoteResources, log: LocalLog) {
+    this.#shared = shared
     this.log = log
   }
 
   close(): void {
     this.#isClosed = true
-    this.#world.blocks.drop(this)
+    this.#shared.blocks.drop(this)
   }
 
   // -------------------------------------------------------------------------------------------------------------------------- the copies
@@ -79,12 +79,12 @@ export class RemoteLog {
   /** The copies that reach beyond the log start, oldest first. The last ones may hold records that are on the disk too. */
   get segments(): readonly RemoteSegment[] {
     const { log } = this
-    return this.#world.source.find(log)?.segments.filter(({ endOffset }) => endOffset > log.logStartOffset) ?? []
+    return this.#shared.source.find(log)?.segments.filter(({ endOffset }) => endOffset > log.logStartOffset) ?? []
   }
 
   /** The offset before which an earlier leader has deleted the records; 0 if that is not known. */
   get deletedOffset(): number {
-    return this.#world.source.find(this.log)?.logStartOffset ?? 0
+    return this.#shared.source.find(this.log)?.logStartOffset ?? 0
   }
 
   /** The first offset that is not copied. */
@@ -103,7 +103,7 @@ export class RemoteLog {
     if (copy === undefined) return localStartOffset
     return Math.max(
       localStartOffset,
-      Math.min(copy.endOffset, stable!.offset, this.#seenOffset, this.#world.source.find(this.log)!.keptOffset),
+      Math.min(copy.endOffset, stable!.offset, this.#verifiedOffset, this.#shared.source.find(this.log)!.keptOffset),
     )
   }
 
@@ -114,10 +114,12 @@ export class RemoteLog {
     try {
       if (last.key !== this.#stable?.key) this.#stable = { key: last.key, offset: (await this.describe(last)).stableOffset }
       // After a cut of the log, other copies take the place of those that were seen.
-      this.#seenOffset = Math.min(this.#seenOffset, last.endOffset)
-      for (const segment of this.segments.filter(({ endOffset }) => endOffset > Math.max(this.#seenOffset, this.log.localStartOffset))) {
-        await this.#ask(async () => segment.probe?.())
-        this.#seenOffset = segment.endOffset
+      this.#verifiedOffset = Math.min(this.#verifiedOffset, last.endOffset)
+      for (const segment of this.segments.filter(
+        ({ endOffset }) => endOffset > Math.max(this.#verifiedOffset, this.log.localStartOffset),
+      )) {
+        await this.#request(async () => segment.probe?.())
+        this.#verifiedOffset = segment.endOffset
       }
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
@@ -137,7 +139,7 @@ export class RemoteLog {
    * @returns undefined if `read` and `abortedWithin` need no store now; else the load, or the error of a recent one
    */
   prepare(offset: number): RemoteLoad | KafkaError | undefined {
-    const { blocks, env } = this.#world
+    const { blocks, env } = this.#shared
     let block = blocks.find(this, offset)
     for (; block !== undefined && offset >= block.nextOffset; block = blocks.find(this, offset)) offset = block.endOffset
     if (block !== undefined || offset >= this.log.localStartOffset) return undefined
@@ -150,16 +152,16 @@ export class RemoteLog {
   #beginLoad(offset: number): RemoteLoad {
     const waiting = new Set<() => void>()
     const load: RemoteLoad = {
-      wait: goOn => {
-        if (this.#loads.get(offset) === load) waiting.add(goOn)
-        else this.#world.env.clock.turn(goOn)
-        return () => void waiting.delete(goOn)
+      wait: onDone => {
+        if (this.#loads.get(offset) === load) waiting.add(onDone)
+        else this.#shared.env.clock.turn(onDone)
+        return () => void waiting.delete(onDone)
       },
     }
     const end = (error?: KafkaError) => {
-      if (error !== undefined) this.#failures.set(offset, { error, untilMs: this.#world.env.clock.now() + FAILURE_MS })
+      if (error !== undefined) this.#failures.set(offset, { error, untilMs: this.#shared.env.clock.now() + FAILURE_MS })
       this.#loads.delete(offset)
-      for (const goOn of [...waiting]) goOn()
+      for (const onDone of [...waiting]) onDone()
     }
     this.#loads.set(offset, load)
     this.#blockAt(offset).then(
@@ -175,14 +177,14 @@ export class RemoteLog {
    * @throws KafkaError KAFKA_STORAGE_ERROR
    */
   read(o: ReadBounds): LogSlice | Promise<LogSlice> {
-    const block = this.#world.blocks.find(this, o.offset)
+    const block = this.#shared.blocks.find(this, o.offset)
     return block === undefined ? this.#blockAt(o.offset).then(loaded => this.#take(loaded, o)) : this.#take(block, o)
   }
 
   #take(block: Block, o: ReadBounds): LogSlice {
-    const { start, end, nextOffset } = cutWholeBatches(block.bytes, o)
-    this.#world.blocks.noteRead(block, nextOffset)
-    if (!this.#followed.has(block)) void this.#readAhead(block)
+    const { start, end, nextOffset } = findWholeBatches(block.bytes, o)
+    this.#shared.blocks.noteRead(block, nextOffset)
+    if (!this.#prefetchedAfter.has(block)) void this.#readAhead(block)
     if (start === end) return { chunks: [], sizeBytes: 0, nextOffset: o.offset >= block.nextOffset ? block.endOffset : o.offset }
     const bytes = block.bytes.subarray(start, end)
     const isSmall = bytes.buffer.byteLength > MAX_HELD_PER_BYTE * bytes.length
@@ -191,11 +193,11 @@ export class RemoteLog {
 
   /** Errors are left to the reader's own load of that block. */
   async #readAhead(block: Block): Promise<void> {
-    this.#followed.add(block)
+    this.#prefetchedAfter.add(block)
     try {
       for (let count = 0, offset = block.endOffset; count < AHEAD_COUNT && offset < this.log.localStartOffset; count++) {
         const { segment, place } = await this.#placeOf(offset)
-        if (!this.#world.blocks.hasSpare) return
+        if (!this.#shared.blocks.hasSpare) return
         this.#load(segment, place).catch(() => {})
         offset = place.endOffset
       }
@@ -204,7 +206,7 @@ export class RemoteLog {
 
   /** As PartitionLog.abortedWithin, for a range that begins before the local start. */
   abortedWithin(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]> {
-    const block = this.#world.blocks.find(this, range.startOffset)
+    const block = this.#shared.blocks.find(this, range.startOffset)
     if (block === undefined || block.endOffset < range.endOffset) return this.#findAborted(range)
     return block.aborted.filter(transaction => overlaps(transaction, range))
   }
@@ -247,7 +249,7 @@ export class RemoteLog {
    */
   async visit(offset: number): Promise<Block> {
     const block = await this.#blockAt(offset)
-    this.#world.blocks.noteRead(block, block.endOffset)
+    this.#shared.blocks.noteRead(block, block.endOffset)
     return block
   }
 
@@ -255,11 +257,11 @@ export class RemoteLog {
     const segment = holderOf(this.segments, offset)
     if (segment !== undefined) return segment
     const error = new EnvError('ENOENT', `no remote segment with offset ${offset} is known yet`)
-    throw this.#world.source.isLoading === true ? this.#storageError(error) : this.#errorOf(error)
+    throw this.#shared.source.isLoading === true ? this.#storageError(error) : this.#errorOf(error)
   }
 
   describe(segment: RemoteSegment): Promise<SegmentDescription> {
-    return this.#ask(() => this.#world.describe(this.log.topic, segment))
+    return this.#request(() => this.#shared.describe(this.log.topic, segment))
   }
 
   async #blockAt(offset: number): Promise<Block> {
@@ -270,7 +272,7 @@ export class RemoteLog {
   async #placeOf(offset: number): Promise<{ segment: RemoteSegment; place: BlockPlace }> {
     const segment = this.segmentAt(offset)
     const { index } = await this.describe(segment)
-    return { segment, place: blockAt(segment, index, { offset, blockBytes: this.#world.blockBytes }) }
+    return { segment, place: blockAt(segment, index, { offset, blockBytes: this.#shared.blockBytes }) }
   }
 
   /** The block ends at the local start: transactions of later records may still be open. */
@@ -279,7 +281,7 @@ export class RemoteLog {
     const range = { startOffset: place.startOffset, endOffset: Math.min(place.endOffset, log.localStartOffset) }
     const read = async (): Promise<Block> => {
       const [stored, aborted] = await Promise.all([
-        this.#world.read(log.topic, segment, place),
+        this.#shared.read(log.topic, segment, place),
         this.#findAborted({ ...range, startOffset: Math.max(range.startOffset, log.logStartOffset) }),
       ])
       const checked = checkBlock(stored, place, log.epochs)
@@ -288,13 +290,13 @@ export class RemoteLog {
         throw new EnvError('ECORRUPT', `${segment.key} is damaged: ${checked}`)
       }
       const bounds = { offset: range.startOffset, endOffset: range.endOffset, maxBytes: checked.length, minOneBatch: false }
-      const { end, nextOffset } = cutWholeBatches(checked, bounds)
+      const { end, nextOffset } = findWholeBatches(checked, bounds)
       return { ...range, bytes: checked.subarray(0, end), nextOffset, aborted }
     }
-    return this.#world.blocks.load(this, { ...place, ...range }, () => this.#ask(read))
+    return this.#shared.blocks.load(this, { ...place, ...range }, () => this.#request(read))
   }
 
-  async #ask<T>(request: () => Promise<T>): Promise<T> {
+  async #request<T>(request: () => Promise<T>): Promise<T> {
     if (this.#isClosed) throw new KafkaError(KAFKA_STORAGE_ERROR, 'The log is closed')
     try {
       return await request()
@@ -305,7 +307,7 @@ export class RemoteLog {
 
   #errorOf(error: Error): KafkaError {
     if (error instanceof KafkaError) return error
-    const { clock, logger } = this.#world.env
+    const { clock, logger } = this.#shared.env
     const { topic, partition } = this.log
     if (!this.#isClosed && clock.now() >= this.#quietUntilMs) {
       this.#quietUntilMs = clock.now() + WARNING_PAUSE_MS

@@ -4,7 +4,7 @@
 import type { Env } from '../../env/env.ts'
 import { BlockCache } from './block-cache.ts'
 import { RemoteCounts } from './counts.ts'
-import { type LocalLog, RemoteLog, type RemoteWorld } from './remote-log.ts'
+import { type LocalLog, RemoteLog, type SharedRemoteResources } from './remote-log.ts'
 import type { RemoteSegment, RemoteSource, SegmentDescription } from './source.ts'
 
 /** Large enough to hide the latency of a bucket, and small enough for many readers. */
@@ -14,7 +14,7 @@ const DESCRIPTIONS_PART = 8
 /** Approximate memory of an entry of a description, and of the description itself. */
 const DESCRIPTION_BYTES = { entry: 64, own: 512 }
 
-export class RemoteStorage implements RemoteWorld {
+export class RemoteStorage implements SharedRemoteResources {
   readonly env: Pick<Env, 'clock' | 'logger'>
   readonly source: RemoteSource
   readonly blocks: BlockCache
@@ -72,9 +72,9 @@ export class RemoteStorage implements RemoteWorld {
 
   async #request<T extends Buffer | SegmentDescription>(topic: string, request: () => Promise<T>): Promise<T> {
     try {
-      const answer = await request()
-      this.counts.note('fetch', topic, 'length' in answer ? answer.length : 0)
-      return answer
+      const response = await request()
+      this.counts.note('fetch', topic, 'length' in response ? response.length : 0)
+      return response
     } catch (error) {
       this.counts.note('fetch', topic, undefined)
       throw error

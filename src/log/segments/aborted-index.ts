@@ -72,7 +72,7 @@ export class AbortedIndex {
   }
 
   /** Removes the entries whose marker is cut off. */
-  cut(endOffset: number): void {
+  truncate(endOffset: number): void {
     while (this.#loaded.length > 0 && this.#loaded.at(-1)!.lastOffset >= endOffset) this.#loaded.pop()
     // The entries in the database may reach beyond the cut.
     if (this.#missingCount !== 0) this.#missingCount = UNKNOWN_COUNT
@@ -80,7 +80,7 @@ export class AbortedIndex {
   }
 
   /** Forgets which entries are in the database. */
-  unstore(): void {
+  markUnstored(): void {
     this.#storedCount = Math.max(this.#missingCount, 0)
   }
 

@@ -1,5 +1,5 @@
 // The part of the `index` database that belongs to each log. All of it is a cache: it is rebuilt from the segment files when it is lost. It
-// may also be older than the files, in part or as a whole: `saidOf` returns the entries that are valid for them (edition.ts).
+// may also be older than the files, in part or as a whole: `entriesValidFor` returns the entries that are valid for them (edition.ts).
 //
 // Keys: kind (1) · topic id (16) · partition u32 · …, and their values:
 //   'a' base u64 · number u32    aborted transactions of a segment, from this number on: file edition, and for each of them producerId,
@@ -17,7 +17,7 @@
 
 import { EnvError, isFullDisk, type Kv, type KvOperation, type KvRange } from '../../env/env.ts'
 import type { AbortedIndex, AbortedTransaction } from './aborted-index.ts'
-import { type Edition, hasRecordsOf, isSame, UNKNOWN, UNNAMED } from './edition.ts'
+import { type Edition, FIRST_RELEASE_EDITION, hasRecordsOf, isSame, UNKNOWN } from './edition.ts'
 import { OffsetIndex } from './offset-index.ts'
 
 /** All bytes up to `position` of the segment are flushed, and the database has the index entries and the producer state up to there. */
@@ -55,7 +55,7 @@ export interface StoredHighWatermark {
   readonly leaderEpoch: number
 }
 
-interface Said {
+interface WithEdition {
   /** Edition of the log's files when this was written. */
   readonly edition: Edition
 }
@@ -74,16 +74,16 @@ export interface StoredProducerState {
 
 /** All entries of a log in the database, also those that are no longer valid for its files. */
 export interface CatalogContents {
-  checkpoint: (Checkpoint & Said) | undefined
-  compacted: (Compacted & Said) | undefined
+  checkpoint: (Checkpoint & WithEdition) | undefined
+  compacted: (Compacted & WithEdition) | undefined
   highWatermark: StoredHighWatermark | undefined
-  readonly segments: (ClosedSegment & Said)[]
+  readonly segments: (ClosedSegment & WithEdition)[]
   /** Ascending. */
-  readonly producerStates: (StoredProducerState & Said)[]
+  readonly producerStates: (StoredProducerState & WithEdition)[]
 }
 
 /** The entries that are valid for the present files. */
-export interface Knowledge {
+export interface ValidEntries {
   readonly checkpoint: Checkpoint | undefined
   readonly compacted: Compacted | undefined
   readonly segments: readonly ClosedSegment[]
@@ -110,7 +110,7 @@ const ABORTED_BYTES = 32
 
 interface IndexedSegment {
   readonly baseOffset: number
-  readonly freshIndex: OffsetIndex
+  readonly loadedIndex: OffsetIndex
   readonly fileEdition: Edition
 }
 
@@ -128,13 +128,13 @@ export function noCatalog(): CatalogContents {
  * Returns the entries that are valid for this edition. Those of compaction and producer states stay valid after a rewrite, because the
  * records are the same.
  */
-export function saidOf(edition: Edition, contents: CatalogContents): Knowledge {
+export function entriesValidFor(edition: Edition, contents: CatalogContents): ValidEntries {
   const { checkpoint, compacted, segments, producerStates } = contents
-  const isOfFiles = (said: Said) => isSame(said.edition, edition)
+  const isCurrent = (entry: WithEdition) => isSame(entry.edition, edition)
   return {
-    checkpoint: checkpoint !== undefined && isOfFiles(checkpoint) ? checkpoint : undefined,
+    checkpoint: checkpoint !== undefined && isCurrent(checkpoint) ? checkpoint : undefined,
     compacted: compacted?.edition.history === edition.history ? compacted : undefined,
-    segments: segments.filter(isOfFiles),
+    segments: segments.filter(isCurrent),
     producerStates: producerStates.filter(state => hasRecordsOf(edition, state.edition.history, state.offset)),
   }
 }
@@ -165,7 +165,7 @@ export class Catalog {
   readonly #kv: Kv
   readonly #id: Buffer
   /** The present edition of the log's files, as `meta` has it. Written with each value. */
-  edition = UNNAMED
+  edition = FIRST_RELEASE_EDITION
 
   constructor(kv: Kv, id: Buffer) {
     this.#kv = kv
@@ -217,14 +217,14 @@ export class Catalog {
     for (const kind of KINDS) {
       const lt = this.#key(kind, Number.MAX_SAFE_INTEGER)
       await this.#kv.clear({ gte: this.#key(kind), lt }).catch(error => {
-        if (!isFullDisk(error)) passIfUnreadable(error)
+        if (!isFullDisk(error)) ignoreIfUnreadable(error)
       })
     }
   }
 
   putCheckpoint(c: Checkpoint): KvOperation {
     const { segmentBase, position, nextOffset, maxTimestamp, firstTimestamp } = c
-    const value = this.#say([c.closed ? 1 : 0, segmentBase, position, nextOffset, maxTimestamp, firstTimestamp], c)
+    const value = this.#encodeValue([c.closed ? 1 : 0, segmentBase, position, nextOffset, maxTimestamp, firstTimestamp], c)
     return { type: 'put', key: this.#key(CHECKPOINT), value }
   }
 
@@ -233,7 +233,7 @@ export class Catalog {
   }
 
   putCleaned(o: { readonly cleanedTo: number; readonly comparedTo: number }): KvOperation {
-    return { type: 'put', key: this.#key(CLEANED), value: this.#say([o.cleanedTo, o.comparedTo]) }
+    return { type: 'put', key: this.#key(CLEANED), value: this.#encodeValue([o.cleanedTo, o.comparedTo]) }
   }
 
   putProducerState(offset: number, bytes: Buffer): KvOperation {
@@ -251,7 +251,7 @@ export class Catalog {
     return {
       type: 'put',
       key: this.#key(SEGMENT, s.baseOffset),
-      value: this.#say([s.sizeBytes, s.endOffset, s.maxTimestamp, s.firstTimestamp], s),
+      value: this.#encodeValue([s.sizeBytes, s.endOffset, s.maxTimestamp, s.firstTimestamp], s),
     }
   }
 
@@ -260,7 +260,7 @@ export class Catalog {
   }
 
   /** Writes the index entries before this position that are not stored yet, and counts them as stored. */
-  putPage({ baseOffset, freshIndex: index, fileEdition }: IndexedSegment, beforePosition: number): KvOperation[] {
+  putPage({ baseOffset, loadedIndex: index, fileEdition }: IndexedSegment, beforePosition: number): KvOperation[] {
     const from = index.storedCount
     const to = index.countBefore(beforePosition)
     if (from >= to) return []
@@ -299,12 +299,12 @@ export class Catalog {
     try {
       yield* this.#kv.entries(range)
     } catch (error) {
-      passIfUnreadable(error)
+      ignoreIfUnreadable(error)
     }
   }
 
   /** Releases without transactions read the numbers before `abortedCount`. */
-  #say(numbers: readonly number[], of?: Pick<ClosedSegment, 'fileEdition' | 'abortedCount'>): Buffer {
+  #encodeValue(numbers: readonly number[], of?: Pick<ClosedSegment, 'fileEdition' | 'abortedCount'>): Buffer {
     const all = of === undefined ? numbers : [...numbers, of.fileEdition.history, of.fileEdition.rewrites, of.abortedCount]
     return Buffer.concat([encodeEdition(this.edition), encodeNumbers(all).subarray(1)])
   }
@@ -332,7 +332,7 @@ export class Catalog {
   }
 }
 
-function passIfUnreadable(error: unknown): void {
+function ignoreIfUnreadable(error: unknown): void {
   if (!isUnreadable(error)) throw error
 }
 
@@ -340,7 +340,7 @@ function passIfUnreadable(error: unknown): void {
  * Whether a failed write to the index may be ignored, because the disk is full or the database is damaged. The next opening then reads more
  * of the segment files.
  */
-export function mayBeLeftOut(error: unknown): boolean {
+export function isIgnorableIndexError(error: unknown): boolean {
   return isFullDisk(error) || (error instanceof EnvError && error.code === 'ECORRUPT')
 }
 
@@ -380,19 +380,19 @@ function decodeNumbers(bytes: Buffer): { numbers: number[]; edition: Edition } |
   return { numbers: Array.from({ length: (bytes.length - from) / 8 }, (_, i) => bytes.readDoubleBE(from + i * 8)), edition }
 }
 
-function producerStateFrom(offset: number, value: Buffer): StoredProducerState & Said {
+function producerStateFrom(offset: number, value: Buffer): StoredProducerState & WithEdition {
   if (value[0] !== VERSION_OF_PRODUCERS || value.length < HISTORY_BYTES) return { offset, bytes: value, edition: UNKNOWN }
   return { offset, bytes: value.subarray(HISTORY_BYTES), edition: { history: value.readDoubleBE(1), rewrites: 0, earlier: [] } }
 }
 
-function checkpointFrom(numbers: readonly number[], edition: Edition): (Checkpoint & Said) | undefined {
+function checkpointFrom(numbers: readonly number[], edition: Edition): (Checkpoint & WithEdition) | undefined {
   const [closed, segmentBase, position, nextOffset, maxTimestamp = -1, firstTimestamp = -1, history, rewrites, abortedCount = 0] = numbers
   if (segmentBase === undefined || position === undefined || nextOffset === undefined) return undefined
   const fileEdition = fileEditionFrom(history, rewrites)
   return { closed: closed === 1, segmentBase, position, nextOffset, maxTimestamp, firstTimestamp, fileEdition, abortedCount, edition }
 }
 
-function segmentFrom(baseOffset: number, numbers: readonly number[], edition: Edition): ClosedSegment & Said {
+function segmentFrom(baseOffset: number, numbers: readonly number[], edition: Edition): ClosedSegment & WithEdition {
   const [sizeBytes = 0, endOffset = baseOffset, maxTimestamp = -1, firstTimestamp = -1, history, rewrites, abortedCount = 0] = numbers
   const fileEdition = fileEditionFrom(history, rewrites)
   return { baseOffset, sizeBytes, endOffset, maxTimestamp, firstTimestamp, fileEdition, abortedCount, edition }

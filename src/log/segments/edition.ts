@@ -15,12 +15,12 @@ export interface Edition {
   readonly history: number
   /** How often compaction replaced files in this history. */
   readonly rewrites: number
-  /** Earlier histories, newest first. Up to `heldTo` (exclusive) the log still has the records of that history. */
-  readonly earlier: readonly { readonly history: number; readonly heldTo: number }[]
+  /** Earlier histories, newest first. Up to `keptEndOffset` (exclusive) the log still has the records of that history. */
+  readonly earlier: readonly { readonly history: number; readonly keptEndOffset: number }[]
 }
 
 /** Edition of a log that the first release made: it kept no edition in `meta`. */
-export const UNNAMED: Edition = { history: 0, rewrites: 0, earlier: [] }
+export const FIRST_RELEASE_EDITION: Edition = { history: 0, rewrites: 0, earlier: [] }
 /** Edition of values that the first release wrote: which files they describe is unknown. */
 export const UNKNOWN: Edition = { history: -1, rewrites: 0, earlier: [] }
 
@@ -29,11 +29,14 @@ const RANDOM_BYTES = 6
 const MAX_EARLIER = 8
 
 /** @param after  the previous edition, and the offset at which the log is cut; undefined: no record stays */
-export function newHistory(random: Random, after?: { readonly edition: Edition; readonly heldTo: number }): Edition {
+export function newHistory(random: Random, after?: { readonly edition: Edition; readonly keptEndOffset: number }): Edition {
   const history = 1 + random.bytes(RANDOM_BYTES).readUIntBE(0, RANDOM_BYTES)
   if (after === undefined) return { history, rewrites: 0, earlier: [] }
-  const { edition, heldTo } = after
-  const earlier = [{ history: edition.history, heldTo }, ...edition.earlier.map(it => ({ ...it, heldTo: Math.min(it.heldTo, heldTo) }))]
+  const { edition, keptEndOffset } = after
+  const earlier = [
+    { history: edition.history, keptEndOffset },
+    ...edition.earlier.map(it => ({ ...it, keptEndOffset: Math.min(it.keptEndOffset, keptEndOffset) })),
+  ]
   return { history, rewrites: 0, earlier: earlier.slice(0, MAX_EARLIER) }
 }
 
@@ -43,5 +46,5 @@ export function isSame(a: Edition, b: Edition): boolean {
 
 /** Whether the log has the same records before `offset` as it had in that history. */
 export function hasRecordsOf(edition: Edition, history: number, offset: number): boolean {
-  return history === edition.history || edition.earlier.some(it => it.history === history && offset <= it.heldTo)
+  return history === edition.history || edition.earlier.some(it => it.history === history && offset <= it.keptEndOffset)
 }

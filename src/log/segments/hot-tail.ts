@@ -5,7 +5,7 @@
 import type { Clock } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import type { BufferRef } from '../../util/buffer-pool.ts'
-import { cutWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
+import { findWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
 import type { WrittenGroup } from './write-queue.ts'
 
 /** Cost of a chunk beside its bytes: an array slot and a Buffer object. */
@@ -125,12 +125,12 @@ export class HotTail {
 
   /** @param endOffset  end of the readable records */
   noteRead(slice: LogSlice, endOffset: number): LogSlice {
-    if (slice.nextOffset >= endOffset && slice.isFollowers !== true) this.#endReadAt = this.#clock.now()
+    if (slice.nextOffset >= endOffset && slice.isForFollower !== true) this.#endReadAt = this.#clock.now()
     return slice
   }
 
-  wrote({ chunks, bufferRefs, isKept, baseOffset, endOffset }: WrittenGroup): void {
-    if (isKept) {
+  wrote({ chunks, bufferRefs, isCached, baseOffset, endOffset }: WrittenGroup): void {
+    if (isCached) {
       const awaited = this.#isAwaited?.()
       if (typeof awaited === 'object' && !this.#wasReadLately) this.dropBelow(awaited.from)
       this.pushAll(chunks, bufferRefs, baseOffset, endOffset)
@@ -179,23 +179,23 @@ export class HotTail {
         nextOffset = chunkEnd
         continue
       }
-      const cut = cutWholeBatches(chunk, {
+      const span = findWholeBatches(chunk, {
         offset: nextOffset,
         endOffset: o.endOffset,
         maxBytes: o.maxBytes - sizeBytes,
         minOneBatch: o.minOneBatch && sizeBytes === 0,
       })
-      if (cut.end > cut.start) {
-        chunks.push(cut.start === 0 && cut.end === chunk.length ? chunk : chunk.subarray(cut.start, cut.end))
-        sizeBytes += cut.end - cut.start
-        nextOffset = cut.nextOffset
+      if (span.end > span.start) {
+        chunks.push(span.start === 0 && span.end === chunk.length ? chunk : chunk.subarray(span.start, span.end))
+        sizeBytes += span.end - span.start
+        nextOffset = span.nextOffset
       }
-      if (cut.end < chunk.length) break
+      if (span.end < chunk.length) break
     }
-    const isFollowers = o.withEmpty
+    const isForFollower = o.withEmpty
     const areSmall = chunks.length > 1 && sizeBytes <= chunks.length * SMALL_CHUNK_BYTES
-    if (areSmall) return { chunks: [Buffer.concat(chunks, sizeBytes)], sizeBytes, nextOffset, isFollowers }
-    return { chunks, sizeBytes, nextOffset, isFollowers, bufferRefs: this.#hold(first, nextOffset) }
+    if (areSmall) return { chunks: [Buffer.concat(chunks, sizeBytes)], sizeBytes, nextOffset, isForFollower }
+    return { chunks, sizeBytes, nextOffset, isForFollower, bufferRefs: this.#hold(first, nextOffset) }
   }
 
   /** References for a reader to the memory of the chunks from index `first` on that begin below `endOffset`. */

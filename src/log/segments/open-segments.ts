@@ -27,7 +27,7 @@ export class OpenSegments {
   /** Files that are open for writing, or about to be opened. */
   readonly #admitted = new Set<OpenSegment>()
   /** Files that wait for their turn, and the functions that let them go on. */
-  readonly #line = new Map<OpenSegment, () => void>()
+  readonly #waiting = new Map<OpenSegment, () => void>()
   #waitTimer: Timer | undefined
 
   constructor(clock: Clock, o: { maxIdle: number; maxOpen: number; fail: (error: Error) => void }) {
@@ -45,8 +45,8 @@ export class OpenSegments {
       this.#admitted.add(segment)
       return Promise.resolve()
     }
-    this.#waitTimer ??= this.#clock.setTimer(MAX_WAIT_MS, () => this.#giveWay())
-    return new Promise(enter => void this.#line.set(segment, enter))
+    this.#waitTimer ??= this.#clock.setTimer(MAX_WAIT_MS, () => this.#admitOverLimit())
+    return new Promise(enter => void this.#waiting.set(segment, enter))
   }
 
   noteUse(segment: OpenSegment): void {
@@ -54,7 +54,7 @@ export class OpenSegments {
     this.#used.delete(segment)
     this.#used.add(segment)
     if (this.#used.size > this.#maxIdle) this.#closeOne(segment)
-    else if (this.#line.size > 0) this.#closeOne(undefined)
+    else if (this.#waiting.size > 0) this.#closeOne(undefined)
   }
 
   /** The segment is being closed. If it waits for its turn, it goes on at once. */
@@ -66,21 +66,22 @@ export class OpenSegments {
   }
 
   #admitWaiting(): void {
-    while (this.#line.size > 0 && this.#admitted.size < this.#maxOpen) this.#enter(this.#line.keys().next().value!)
+    while (this.#waiting.size > 0 && this.#admitted.size < this.#maxOpen) this.#enter(this.#waiting.keys().next().value!)
   }
 
-  #giveWay(): void {
+  #admitOverLimit(): void {
     this.#waitTimer = undefined
-    for (let more = Math.max(1, this.#maxOpen / 4); more >= 1 && this.#line.size > 0; more--) this.#enter(this.#line.keys().next().value!)
+    for (let more = Math.max(1, this.#maxOpen / 4); more >= 1 && this.#waiting.size > 0; more--)
+      this.#enter(this.#waiting.keys().next().value!)
   }
 
   #enter(segment: OpenSegment): void {
-    const enter = this.#line.get(segment)
+    const enter = this.#waiting.get(segment)
     if (enter === undefined) return
-    this.#line.delete(segment)
+    this.#waiting.delete(segment)
     this.#admitted.add(segment)
     this.#waitTimer?.cancel()
-    this.#waitTimer = this.#line.size === 0 ? undefined : this.#clock.setTimer(MAX_WAIT_MS, () => this.#giveWay())
+    this.#waitTimer = this.#waiting.size === 0 ? undefined : this.#clock.setTimer(MAX_WAIT_MS, () => this.#admitOverLimit())
     enter()
   }
 

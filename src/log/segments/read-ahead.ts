@@ -7,7 +7,7 @@ import type { ReadBounds } from '../batches/walk.ts'
 import type { ColdSlice } from './read-segment.ts'
 
 /** The reader came back this soon after the last answer. Others may never want what was read for them. */
-export const SOON_MS = 250
+export const FAST_READER_MS = 250
 /** Bytes that nobody asked for are dropped after this time. */
 const KEPT_MS = 1000
 
@@ -16,19 +16,19 @@ export class ReadAhead {
   readonly bytes: number
   /** Undefined once it was dropped: the memory may be in use for something else. */
   #reading: Promise<ColdSlice | undefined> | undefined
-  readonly #over: (ahead: ReadAhead) => void
+  readonly #onDone: (ahead: ReadAhead) => void
 
   /** @internal */
-  constructor(o: { startedAt: number; bytes: number; reading: Promise<ColdSlice>; over: (ahead: ReadAhead) => void }) {
+  constructor(o: { startedAt: number; bytes: number; reading: Promise<ColdSlice>; onDone: (ahead: ReadAhead) => void }) {
     this.startedAt = o.startedAt
     this.bytes = o.bytes
     this.#reading = o.reading.catch(() => undefined)
-    this.#over = o.over
+    this.#onDone = o.onDone
   }
 
   /** To be called once. @returns undefined when the bytes were dropped, the read failed, or it brought more than the bounds allow */
   async take({ maxBytes, endOffset }: ReadBounds): Promise<ColdSlice | undefined> {
-    this.#over(this)
+    this.#onDone(this)
     const slice = await this.#reading
     if (slice === undefined || slice.sizeBytes === 0) return undefined
     if (slice.nextOffset <= endOffset && slice.sizeBytes <= maxBytes) return slice
@@ -38,7 +38,7 @@ export class ReadAhead {
 
   /** Instead of `take`. */
   drop(): void {
-    this.#over(this)
+    this.#onDone(this)
     void this.#reading?.then(slice => releaseAll(slice?.bufferRefs ?? []))
     this.#reading = undefined
   }
@@ -61,14 +61,14 @@ export class ReadAheads {
   /** @param bytes  the most memory that the read takes. @returns undefined when the budget is used up */
   start(bytes: number, read: () => Promise<ColdSlice>): ReadAhead | undefined {
     if (this.#bytes + bytes > this.#limitBytes) return undefined
-    const ahead = new ReadAhead({ startedAt: this.#clock.now(), bytes, reading: read(), over: this.#over })
+    const ahead = new ReadAhead({ startedAt: this.#clock.now(), bytes, reading: read(), onDone: this.#onDone })
     this.#bytes += bytes
     this.#waiting.add(ahead)
     this.#timer ??= this.#clock.setTimer(KEPT_MS, this.#dropOld)
     return ahead
   }
 
-  readonly #over = (ahead: ReadAhead): void => {
+  readonly #onDone = (ahead: ReadAhead): void => {
     if (this.#waiting.delete(ahead)) this.#bytes -= ahead.bytes
   }
 

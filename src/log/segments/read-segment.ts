@@ -5,14 +5,22 @@ import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
 import type { BufferRef } from '../../util/buffer-pool.ts'
-import { type Cut, cutWholeBatches, DamagedLogError, headerFault, type LogSlice, type ReadBounds, walkFile } from '../batches/walk.ts'
+import {
+  type BatchSpan,
+  DamagedLogError,
+  findWholeBatches,
+  headerFault,
+  type LogSlice,
+  type ReadBounds,
+  walkFile,
+} from '../batches/walk.ts'
 import type { Segment } from './segment.ts'
 
 /** Upper limit of one read, even if the reader would take more. */
 const MAX_READ_BYTES = 4 * 1024 * 1024
 const MIN_READ_BYTES = 16 * 1024
 /** Tries to read a segment that is cut at the same time. After them the result is empty, and the reader may ask again. */
-const CUT_TRIES = 3
+const MAX_READ_ATTEMPTS = 3
 /** Bytes are copied if they would keep more than this many times their size in memory. */
 const MAX_HELD_PER_BYTE = 4
 /** Added to a read whose position is only near the requested batch. */
@@ -30,13 +38,13 @@ export interface ColdSlice extends LogSlice {
  */
 export async function readSegment(segment: Segment, o: ReadBounds, exactPosition: number | undefined): Promise<ColdSlice> {
   for (let tries = 1; ; tries++) {
-    const { cutCount } = segment
+    const { truncationCount } = segment
     try {
       return await readOnce(segment, o, tries === 1 ? exactPosition : undefined)
     } catch (error) {
       // The segment was cut during the read: bytes from before and after the cut look like damage.
-      if (segment.cutCount === cutCount || !(error instanceof DamagedLogError)) throw error
-      if (tries === CUT_TRIES) return nothingAt(o, segment.writtenBytes)
+      if (segment.truncationCount === truncationCount || !(error instanceof DamagedLogError)) throw error
+      if (tries === MAX_READ_ATTEMPTS) return nothingAt(o, segment.writtenBytes)
     }
   }
 }
@@ -58,7 +66,7 @@ function nothingAt(o: ReadBounds, endPosition: number): ColdSlice {
 
 function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean): Promise<ColdSlice> {
   const to = segment.writtenBytes
-  const { cutCount } = segment
+  const { truncationCount } = segment
   const wantedBytes = Math.min(Math.max(o.maxBytes, MIN_READ_BYTES) + (exact ? 0 : SEARCH_BYTES), MAX_READ_BYTES)
   return segment.use(async file => {
     let position = from
@@ -66,7 +74,7 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
       const bufferRef = o.memory?.take(length)
       const bytes = await file.read(position, length, bufferRef?.bytes)
       const isShort = bytes.length < length
-      if (!isShort && segment.cutCount === cutCount) return { bytes, bufferRef }
+      if (!isShort && segment.truncationCount === truncationCount) return { bytes, bufferRef }
       bufferRef?.release()
       throw new DamagedLogError(
         isShort
@@ -79,7 +87,7 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
       const chunk = await readAt(Math.min(wantedBytes, to - position))
       const step = nextStep(chunk.bytes, o, { isHint: from === position && position > 0 && !exact, path: segment.path, position })
       if (step.type === 'slice') {
-        const { start, end, nextOffset } = step.cut
+        const { start, end, nextOffset } = step.span
         const bytes = start === 0 && end === chunk.bytes.length ? chunk.bytes : chunk.bytes.subarray(start, end)
         return sliceOf({ bytes, bufferRef: chunk.bufferRef }, nextOffset, position + end)
       }
@@ -119,7 +127,7 @@ function sliceOf({ bytes, bufferRef }: ReadChunk, nextOffset: number, endPositio
 }
 
 type Step =
-  | { readonly type: 'slice'; readonly cut: Cut }
+  | { readonly type: 'slice'; readonly span: BatchSpan }
   | { readonly type: 'nothing' }
   | { readonly type: 'further'; readonly bytes: number }
   | { readonly type: 'large'; readonly sizeBytes: number }
@@ -129,13 +137,13 @@ function nextStep(chunk: Buffer, o: ReadBounds, at: { isHint: boolean; path: str
   if (at.isHint && headerFault(chunk, 0) === undefined && batch.baseOffset(chunk, 0) > o.offset) {
     throw new DamagedLogError(`${at.path} has offset ${batch.baseOffset(chunk, 0)} at byte ${at.position}, expected at most ${o.offset}`)
   }
-  const cut = cutWholeBatches(chunk, o)
-  if (o.hasGaps === false) checkOrder(chunk, cut.start, { offset: o.offset, path: at.path })
-  if (cut.end > cut.start) return { type: 'slice', cut }
-  checkEnd(chunk, cut.start, o)
-  if (cut.start > 0) {
-    const isOut = cut.start + BATCH_HEADER_BYTES <= chunk.length && !isWanted(chunk, cut.start, o)
-    return isOut ? { type: 'nothing' } : { type: 'further', bytes: cut.start }
+  const span = findWholeBatches(chunk, o)
+  if (o.hasGaps === false) checkOrder(chunk, span.start, { offset: o.offset, path: at.path })
+  if (span.end > span.start) return { type: 'slice', span }
+  checkEnd(chunk, span.start, o)
+  if (span.start > 0) {
+    const isOut = span.start + BATCH_HEADER_BYTES <= chunk.length && !isWanted(chunk, span.start, o)
+    return isOut ? { type: 'nothing' } : { type: 'further', bytes: span.start }
   }
   return isWanted(chunk, 0, o) ? { type: 'large', sizeBytes: batch.batchSize(chunk, 0) } : { type: 'nothing' }
 }
@@ -188,9 +196,10 @@ export async function walkSegment(
 
 /** Reads one batch and checks its checksum. @throws DamagedLogError, KafkaError KAFKA_STORAGE_ERROR when the segment was cut meanwhile */
 export async function readBatch(segment: Segment, position: number, size: number): Promise<Buffer> {
-  const { cutCount } = segment
+  const { truncationCount } = segment
   const bytes = await segment.use(file => file.read(position, size))
-  if (segment.cutCount !== cutCount) throw new KafkaError(KAFKA_STORAGE_ERROR, `${segment.path} was truncated during the read`)
+  if (segment.truncationCount !== truncationCount)
+    throw new KafkaError(KAFKA_STORAGE_ERROR, `${segment.path} was truncated during the read`)
   if (bytes.length < size)
     throw new DamagedLogError(`${segment.path} ends at byte ${position + bytes.length}, but ${segment.writtenBytes} bytes were written`)
   if (!batch.crcIsValid(bytes, 0)) throw new DamagedLogError(`the batch at offset ${batch.baseOffset(bytes, 0)} has a wrong checksum`)

@@ -53,7 +53,7 @@ export class Segment {
   /** The writer uses the file, so it must stay open. */
   pinned = false
   /** How often its end was cut off. If it changes during a read, the bytes may be from before and after the cut. */
-  cutCount = 0
+  truncationCount = 0
   /** Edition of the log when this file was created, cut or rewritten last. Stored index pages are valid only with the same edition. */
   fileEdition: Edition
   /** By how much this segment's segment.ms is shorter than the topic's. */
@@ -113,7 +113,7 @@ export class Segment {
   // ------------------------------------------------------------------------------------------------------------------------------ index
 
   /** Index entries in memory. Checkpoints store the new ones. */
-  get freshIndex(): OffsetIndex {
+  get loadedIndex(): OffsetIndex {
     return this.#index
   }
 
@@ -171,17 +171,17 @@ export class Segment {
   /** Forgets batches that were appended and not written. */
   forgetUnwritten(endOffset: number): void {
     this.#index.truncate(this.writtenBytes)
-    this.aborted.cut(endOffset)
-    this.cutCount++
+    this.aborted.truncate(endOffset)
+    this.truncationCount++
     this.sizeBytes = this.writtenBytes
     this.endOffset = endOffset
   }
 
   /** Removes the index entries from this position on. The caller truncates the file. */
-  cut({ position, endOffset, maxTimestamp }: { position: number; endOffset: number; maxTimestamp: number }): void {
+  truncate({ position, endOffset, maxTimestamp }: { position: number; endOffset: number; maxTimestamp: number }): void {
     this.#index.truncate(position)
-    this.aborted.cut(endOffset)
-    this.cutCount++
+    this.aborted.truncate(endOffset)
+    this.truncationCount++
     this.#indexedFrom = Math.min(this.#indexedFrom, position)
     this.sizeBytes = this.writtenBytes = position
     this.flushedBytes = Math.min(this.flushedBytes, position)

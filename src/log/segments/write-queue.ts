@@ -14,7 +14,7 @@ export interface WrittenGroup {
   readonly chunks: readonly Buffer[]
   readonly bufferRefs: readonly (BufferRef | undefined)[]
   /** The hot tail keeps these bytes. */
-  readonly isKept: boolean
+  readonly isCached: boolean
   readonly baseOffset: number
   readonly endOffset: number
 }
@@ -24,7 +24,7 @@ export interface WriteGroup extends WrittenGroup {
   chunks: Buffer[]
   /** When a write fails they are dropped without a release: the disk may still read the bytes. */
   bufferRefs: (BufferRef | undefined)[]
-  isKept: boolean
+  isCached: boolean
   sizeBytes: number
   endOffset: number
 }
@@ -69,11 +69,11 @@ export interface WriterState {
   /** Runs while unflushed records wait for flush.ms. */
   flushTimer: Timer | undefined
   /** New files whose names are not durable yet. */
-  readonly unnamed: { readonly segment: Segment; readonly naming: Promise<void> }[]
+  readonly unsynced: { readonly segment: Segment; readonly directorySync: Promise<void> }[]
 
   waiters: Waiter[]
   /** Called when no call to the disk is under way. */
-  resting: (() => void)[]
+  idleWaiters: (() => void)[]
 }
 
 export function openWriter(endOffset: number): WriterState {
@@ -92,9 +92,9 @@ export function openWriter(endOffset: number): WriterState {
     unflushedBytes: 0,
     flushGoal: 0,
     flushTimer: undefined,
-    unnamed: [],
+    unsynced: [],
     waiters: [],
-    resting: [],
+    idleWaiters: [],
   }
 }
 
@@ -104,7 +104,15 @@ export function enqueue(writer: WriterState, segment: Segment, chunk: Buffer, bu
   const last = writer.queue[writer.queue.length - 1]
   bufferRef?.retain()
   if (last === undefined || last.segment !== segment || last.sizeBytes + chunk.length > WRITE_BYTES) {
-    writer.queue.push({ segment, chunks: [chunk], bufferRefs: [bufferRef], isKept: false, sizeBytes: chunk.length, baseOffset, endOffset })
+    writer.queue.push({
+      segment,
+      chunks: [chunk],
+      bufferRefs: [bufferRef],
+      isCached: false,
+      sizeBytes: chunk.length,
+      baseOffset,
+      endOffset,
+    })
   } else {
     last.chunks.push(chunk)
     last.bufferRefs.push(bufferRef)
@@ -115,7 +123,7 @@ export function enqueue(writer: WriterState, segment: Segment, chunk: Buffer, bu
 }
 
 /** The log now ends at `offset` and consists of these segments. Nothing may be queued or under way. */
-export function cutWriter(writer: WriterState, offset: number, segments: readonly Segment[]): void {
+export function truncateWriter(writer: WriterState, offset: number, segments: readonly Segment[]): void {
   writer.writtenOffset = writer.flushedOffset = writer.startedOffset = offset
   writer.flushGoal = 0
   const left = writer.dirty.filter(segment => segments.includes(segment))
@@ -145,8 +153,8 @@ export function reached(writer: WriterState, goal: number | undefined): Promise<
 }
 
 /** Settles when no call to the disk is under way, also after a failure. */
-export function rested(writer: WriterState): Promise<void> {
-  return isAtWork(writer) || writer.unnamed.length > 0 ? new Promise(resolve => void writer.resting.push(resolve)) : Promise.resolve()
+export function diskIdle(writer: WriterState): Promise<void> {
+  return isBusy(writer) || writer.unsynced.length > 0 ? new Promise(resolve => void writer.idleWaiters.push(resolve)) : Promise.resolve()
 }
 
 /** To be called after each call to the disk: settles what `reached` promised. */
@@ -159,18 +167,18 @@ export function rejectUnwritten(writer: WriterState, error: Error): void {
   release(writer, waiter => (waiter.goal !== undefined && waiter.goal > writer.writtenOffset ? error : undefined))
 }
 
-/** To be called after each call to the disk once the writer has stopped: settles what `rested` promised. */
-export function wakeRested(writer: WriterState): void {
-  if (!isAtWork(writer) && writer.unnamed.length === 0) for (const wake of writer.resting.splice(0)) wake()
+/** To be called after each call to the disk once the writer has stopped: settles what `diskIdle` promised. */
+export function wakeIdleWaiters(writer: WriterState): void {
+  if (!isBusy(writer) && writer.unsynced.length === 0) for (const wake of writer.idleWaiters.splice(0)) wake()
 }
 
-function isAtWork({ isWriting, isOpening, isFlushing }: WriterState): boolean {
+function isBusy({ isWriting, isOpening, isFlushing }: WriterState): boolean {
   return isWriting || isOpening || isFlushing
 }
 
 function isReached(writer: WriterState, goal: number | undefined): boolean {
   if (goal !== undefined) return writer.flushedOffset >= goal
-  return writer.queue.length === 0 && !isAtWork(writer)
+  return writer.queue.length === 0 && !isBusy(writer)
 }
 
 function release(writer: WriterState, verdict: (waiter: Waiter) => 'reached' | Error | undefined): void {

@@ -9,21 +9,21 @@ import { type LogState, sizeOfLog } from './state.ts'
  * Runs the work after the one before. An error in it leaves the log half changed, so the node stops. A DamagedLogError does not stop it:
  * stored bytes are read before anything is changed.
  */
-export function alone<T>(log: LogState, work: () => Promise<T>): Promise<T> {
+export function runExclusive<T>(log: LogState, work: () => Promise<T>): Promise<T> {
   const result = log.exclusive.then(work)
   log.exclusive = result.catch((error: Error) => (error instanceof DamagedLogError ? foundDamage(log, error) : failLog(log, error)))
   return result
 }
 
-/** As `alone`, once everything that was appended is written. Records that a full disk gave up are cut off before the work begins. */
-export async function aloneAtRest<T>(log: LogState, work: () => Promise<T>): Promise<T> {
+/** As `runExclusive`, once everything that was appended is written. Records that a full disk gave up are cut off before the work begins. */
+export async function runExclusiveAfterWrites<T>(log: LogState, work: () => Promise<T>): Promise<T> {
   if (log.refusal === undefined) await reached(log.writer, undefined)
-  return alone(log, async () => {
-    log.bytesBeforeCut = sizeOfLog(log)
+  return runExclusive(log, async () => {
+    log.bytesBeforeTruncation = sizeOfLog(log)
     try {
       return await work()
     } finally {
-      log.bytesBeforeCut = 0
+      log.bytesBeforeTruncation = 0
     }
   })
 }

@@ -10,7 +10,7 @@ export function failLog(log: LogState, error: Error): void {
   if (log.phase !== 'open') return
   log.refusal ??= error
   stopWriter(log.writer, error)
-  log.world.fail(error)
+  log.shared.fail(error)
 }
 
 /** Stored bytes are not what was written: nothing is appended after them. The node goes on. */
@@ -20,6 +20,6 @@ export function foundDamage(log: LogState, error: DamagedLogError): void {
 }
 
 /** Whether nothing will ever be written to the log again. After a full disk it may be. */
-export function isOver({ phase, refusal }: LogState): boolean {
+export function isStopped({ phase, refusal }: LogState): boolean {
   return phase === 'closed' || (refusal !== undefined && !isFullDisk(refusal))
 }

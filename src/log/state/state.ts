@@ -15,7 +15,7 @@ import type { WriterState } from '../segments/write-queue.ts'
 import type { LeaderEpochs } from './epochs.ts'
 
 /** Objects that all logs of a node share. */
-export interface LogWorld {
+export interface SharedLogResources {
   readonly env: Env
   readonly hotTails: HotTailBudget
   readonly readAheads: ReadAheads
@@ -28,7 +28,7 @@ export interface LogWorld {
 }
 
 export interface LogState {
-  readonly world: LogWorld
+  readonly shared: SharedLogResources
   readonly directory: LogDirectory
   readonly listener: LogListener
   config: LogConfig
@@ -43,7 +43,7 @@ export interface LogState {
   /** Settles when the last piece of exclusive work is done; never rejects. */
   exclusive: Promise<unknown>
   /** While the log is being cut or emptied: its size before that, in bytes. Otherwise 0. */
-  bytesBeforeCut: number
+  bytesBeforeTruncation: number
 
   /** Oldest first. Each ends where the next one begins; the last one takes the appends. */
   segments: Segment[]
@@ -67,7 +67,7 @@ export interface LogState {
   readonly epochWrites: EpochWrites
 
   /** Whether `meta` says that this log has segments. */
-  isNamed: boolean
+  isCreated: boolean
   /** Offsets may be missing between batches. */
   hasGaps: boolean
   /** No offset from here on is acknowledged: the mark of a gap there is not durable yet. Infinity when no such mark is being written. */
@@ -132,12 +132,12 @@ export interface LooseMark {
 
 /** Counts the new state in the node's budget, and the old one no longer. */
 export function replaceProducers(log: LogState, producers: ProducerState): void {
-  log.world.producers.drop(log.producers)
+  log.shared.producers.drop(log.producers)
   log.producers = producers
-  producers.spare({ now: log.world.env.clock.wallTime(), expirationMs: log.config.producerIdExpirationMs })
+  producers.postponeExpiry({ now: log.shared.env.clock.wallTime(), expirationMs: log.config.producerIdExpirationMs })
   log.replicatedOffset = Math.min(log.replicatedOffset, log.logEndOffset)
   producers.replicatedUpTo(log.replicatedOffset)
-  log.world.producers.note(producers)
+  log.shared.producers.note(producers)
 }
 
 export function sizeOfLog({ segments }: LogState): number {

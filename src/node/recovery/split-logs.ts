@@ -231,7 +231,7 @@ async function cut(
   const { logEndOffset } = log
   const from = Math.max(sameOffset, log.localStartOffset)
   if (from < logEndOffset) {
-    const to = await log.keepTail(from)
+    const to = await log.setAsideTail(from)
     if (typeof to !== 'string') throw to
     const advice = 'write them to the topic again: ottla set-aside list'
     logger.log('error', 'set aside records of another history', { topic, partition, from, logEndOffset, to, advice })

@@ -202,7 +202,7 @@ export class Fetcher {
       case 'beginAnew': {
         const fields = { ...nameOf(replica), logEndOffset: log.logEndOffset, at: effect.offset }
         this.#env.logger.log('warn', 'started a log anew', fields)
-        this.#change(copy, effect, () => log.startAnewAt(effect.offset))
+        this.#change(copy, effect, () => log.truncateFullyAndStartAt(effect.offset))
         return
       }
       case 'askLocalStart':
@@ -348,7 +348,7 @@ export class Fetcher {
   async #saveAndTruncate(replica: LocalReplica, { partition, offset }: Effect<'saveAndTruncate'>): Promise<void> {
     const { log } = replica
     const { logEndOffset } = log
-    const to = log.localStartOffset === logEndOffset ? 'nowhere: they have left the disk' : await log.keepTail(offset)
+    const to = log.localStartOffset === logEndOffset ? 'nowhere: they have left the disk' : await log.setAsideTail(offset)
     if (typeof to !== 'string') throw to
     const fields = { ...nameOf(replica), leaderId: this.leaderId, leaderEpoch: partition.leaderEpoch, from: offset, logEndOffset, to }
     this.#env.logger.log('error', 'set aside acknowledged records that the leader does not have', fields)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { soundPart } from '../../../src/log/batches/verify.ts'
+import { validPrefix } from '../../../src/log/batches/verify.ts'
 import { DamagedLogError } from '../../../src/log/batches/walk.ts'
 import * as batch from '../../../src/protocol/batch.ts'
 import { type DecodedRecord, decodeBatch, encodeBatch } from '../../../src/protocol/records.ts'
@@ -22,7 +22,7 @@ function sliceOf(...batches: Buffer[]) {
 
 test('a valid slice is returned as it is', () => {
   const slice = sliceOf(stored(10), stored(11))
-  expect(soundPart(slice, 10, LOG)).toBe(slice)
+  expect(validPrefix(slice, 10, LOG)).toBe(slice)
 })
 
 test('a batch with any flipped bit is never returned, but the batches before it are', () => {
@@ -33,8 +33,8 @@ test('a batch with any flipped bit is never returned, but the batches before it 
     for (let bit = 0; bit < 8; bit++) {
       const second = stored(11)
       second[at]! ^= 1 << bit
-      expect(() => soundPart(sliceOf(second), 11, LOG), `byte ${at}`).toThrow(DamagedLogError)
-      expect(soundPart(sliceOf(first, second), 10, LOG), `byte ${at}`).toEqual({
+      expect(() => validPrefix(sliceOf(second), 11, LOG), `byte ${at}`).toThrow(DamagedLogError)
+      expect(validPrefix(sliceOf(first, second), 10, LOG), `byte ${at}`).toEqual({
         chunks: [first],
         sizeBytes: first.length,
         nextOffset: 11,
@@ -44,9 +44,9 @@ test('a batch with any flipped bit is never returned, but the batches before it 
 })
 
 test('a gap between batches is damage, unless the log may have gaps', () => {
-  expect(() => soundPart(sliceOf(stored(12)), 10, LOG)).toThrow(/found base offset 12/)
+  expect(() => validPrefix(sliceOf(stored(12)), 10, LOG)).toThrow(/found base offset 12/)
   const slice = sliceOf(stored(12))
-  expect(soundPart(slice, 10, { ...LOG, hasGaps: true })).toBe(slice)
+  expect(validPrefix(slice, 10, { ...LOG, hasGaps: true })).toBe(slice)
 })
 
 test.each([0, 1, 2, 3])('a batch with bit %i of its base offset flipped is never returned for another offset', async bit => {

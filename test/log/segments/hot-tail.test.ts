@@ -14,14 +14,14 @@ function tailOf(budget: HotTailBudget, isAwaited: LogEvents['isAwaited']) {
   return {
     tail,
     /** Writes one batch with one record. */
-    write(isKept = true): BufferRef {
+    write(isCached = true): BufferRef {
       const batch = encodeBatch({ codec: 0, records: [{ key: null, value: Buffer.alloc(8192), timestamp: 0 }] })
       const bufferRef = pool.take(batch.length)!
       const chunk = bufferRef.bytes.subarray(0, batch.length)
       batch.copy(chunk)
       setBaseOffset(chunk, 0, next)
       bufferRef.retain()
-      tail.wrote({ chunks: [chunk], bufferRefs: [bufferRef], isKept, baseOffset: next, endOffset: ++next })
+      tail.wrote({ chunks: [chunk], bufferRefs: [bufferRef], isCached, baseOffset: next, endOffset: ++next })
       return bufferRef
     },
     read: (offset: number, withEmpty: boolean) => {

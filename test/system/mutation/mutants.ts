@@ -66,8 +66,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'flushed bytes count before the name of their file is durable',
     file: 'src/log/append/writer.ts',
-    text: 'if (naming === undefined) flushed(log, segment, bytes, target)',
-    replacement: 'if (naming !== null) flushed(log, segment, bytes, target)',
+    text: 'if (directorySync === undefined) flushed(log, segment, bytes, target)',
+    replacement: 'if (directorySync !== null) flushed(log, segment, bytes, target)',
     caughtBy: 'test/log/model.exam.ts',
   },
   {
@@ -83,16 +83,16 @@ export const MUTANTS: readonly Mutant[] = [
     text: `    if (error !== undefined) {
       writer.isFlushing = false
       fail(log, error)
-      wakeRested(writer)
+      wakeIdleWaiters(writer)
       return
     }
-    const naming`,
-    replacement: '    const naming',
+    const directorySync`,
+    replacement: '    const directorySync',
     caughtBy: 'test/log/durability.test.ts',
   },
   {
     name: 'a truncation is off by one',
-    file: 'src/log/segments/cut.ts',
+    file: 'src/log/segments/truncation-point.ts',
     text: 'if (batch.lastOffset(b, p) >= offset) return false',
     replacement: 'if (batch.lastOffset(b, p) > offset) return false',
     caughtBy: 'test/log/model.exam.ts',
@@ -145,8 +145,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'any damage counts as a torn end',
     file: 'src/log/recovery/recovery.ts',
-    text: 'if (this.#clean || this.#lost !== undefined || damage.offset < this.#flushedTo) return false',
-    replacement: 'if (this.#clean || this.#lost !== undefined) return false',
+    text: 'if (this.#clean || this.#lossReason !== undefined || damage.offset < this.#flushedTo) return false',
+    replacement: 'if (this.#clean || this.#lossReason !== undefined) return false',
     caughtBy: 'test/log/recovery/recovery.test.ts',
   },
   {
@@ -524,7 +524,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a compaction continues although its log was truncated',
     file: 'src/log/compaction/log-compaction.ts',
-    text: 'checkpoints.cutCount === o.cutCount && ',
+    text: 'checkpoints.truncationCount === o.truncationCount && ',
     replacement: '',
     caughtBy: 'test/log/compaction/crash.exam.ts',
   },

@@ -5,14 +5,14 @@ export const LOG_MUTANTS: readonly Mutant[] = [
   {
     name: 'recovery uses an outdated index',
     file: 'src/log/segments/catalog.ts',
-    text: 'const isOfFiles = (said: Said) => isSame(said.edition, edition)',
-    replacement: 'const isOfFiles = (said: Said) => isSame(said.edition, said.edition)',
+    text: 'const isCurrent = (entry: WithEdition) => isSame(entry.edition, edition)',
+    replacement: 'const isCurrent = (entry: WithEdition) => isSame(entry.edition, entry.edition)',
     caughtBy: 'test/log/recovery/stale-index.test.ts',
   },
   {
     name: 'an index that is older than the last segments hides them after an orderly close',
     file: 'src/log/recovery/recovery.ts',
-    text: ' || (await this.#goesOn(checkpoint, closed.length > 0))',
+    text: ' || (await this.#continuesPast(checkpoint, closed.length > 0))',
     replacement: '',
     caughtBy: 'test/log/recovery/stale-index.test.ts',
   },
@@ -26,15 +26,15 @@ export const LOG_MUTANTS: readonly Mutant[] = [
   {
     name: 'a full disk prevents the index from being stored, so that the shutdown is not clean',
     file: 'src/log/log-store.ts',
-    text: 'if (!mayBeLeftOut(error)) throw error',
+    text: 'if (!isIgnorableIndexError(error)) throw error',
     replacement: 'throw error',
     caughtBy: 'test/log/recovery/stale-index.test.ts',
   },
   {
     name: 'a log cannot be deleted while the disk is full',
     file: 'src/log/segments/catalog.ts',
-    text: 'if (!isFullDisk(error)) passIfUnreadable(error)',
-    replacement: 'passIfUnreadable(error)',
+    text: 'if (!isFullDisk(error)) ignoreIfUnreadable(error)',
+    replacement: 'ignoreIfUnreadable(error)',
     caughtBy: 'test/log/recovery/stale-index.test.ts',
   },
   {

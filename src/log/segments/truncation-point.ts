@@ -4,7 +4,7 @@ import * as batch from '../../protocol/batch.ts'
 import { walkSegment } from './read-segment.ts'
 import type { Segment } from './segment.ts'
 
-export interface CutPoint {
+export interface TruncationPoint {
   readonly position: number
   /** The offset after the last batch that stays; the segment's base offset when none stays. */
   readonly endOffset: number
@@ -16,7 +16,7 @@ export interface CutPoint {
  * The cut removes the first batch that reaches `offset`, and all batches after it. Loads the segment's index.
  * @throws DamagedLogError
  */
-export async function findCut(segment: Segment, offset: number): Promise<CutPoint> {
+export async function findTruncationPoint(segment: Segment, offset: number): Promise<TruncationPoint> {
   await segment.completeIndex()
   const hint = await segment.floor(offset)
   let { position, maxTimestampBefore: maxTimestamp } = hint

@@ -16,7 +16,7 @@ const MAX_GUESSED_BYTES = 128 * 1024 * 1024
  * Whether a batch of full length may stand in the file at or after the damage. When in doubt, the answer is yes.
  * @param damage  its position, and the offset that was expected there
  */
-export async function holdsBatch(file: DiskFile, damage: { readonly position: number; readonly offset: number }): Promise<boolean> {
+export async function mayHoldBatch(file: DiskFile, damage: { readonly position: number; readonly offset: number }): Promise<boolean> {
   if (await isDamagedBatch(file, damage)) return true
   const follows = (baseOffset: number) => baseOffset > damage.offset && baseOffset - damage.offset < MAX_OFFSET_DELTA
   return (await findHeader(file, damage.position + 1, follows)) !== undefined
