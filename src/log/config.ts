@@ -2,7 +2,7 @@
 // documentation.
 
 export interface LogConfig {
-  /** A segment is closed before a batch would make it larger. */
+  /** The active segment rolls before a batch would make it larger than this. */
   readonly segmentBytes: number
   /** A segment is closed when the next batch is this much newer than its first one, by timestamp. */
   readonly segmentMs: number
@@ -12,14 +12,14 @@ export interface LogConfig {
   readonly flushMessages: number
   /** With flushMessages above 1: the longest time until a written record is flushed. */
   readonly flushMs: number
-  /** -1: no limit, like retentionBytes. */
+  /** For both retentionMs and retentionBytes, -1 means no limit. */
   readonly retentionMs: number
   readonly retentionBytes: number
-  /** Retention waits for groups that had a member within this time; -1: it waits for none. */
+  /** Retention keeps records that a consumer group has not read, if the group had a member within this time. -1 disables this. */
   readonly keepUnreadMs: number
   /** Largest size of a batch as it is stored. */
   readonly maxMessageBytes: number
-  /** Largest size of a record of a compressed batch, uncompressed. */
+  /** Maximum decompressed size of one record in a compressed batch. */
   readonly maxDecompressedMessageBytes: number
   readonly indexIntervalBytes: number
   /** Time before the files of a deleted partition are deleted. */
@@ -34,7 +34,7 @@ export interface LogConfig {
   readonly cleanupPolicy: readonly ('delete' | 'compact')[]
   /** A compacted log is cleaned when more than this share of it is dirty, or when a dirty record is older than maxCompactionLagMs. */
   readonly minCleanableDirtyRatio: number
-  /** Segments with a newer record are not cleaned. */
+  /** A segment is not compacted while it has a record younger than this. */
   readonly minCompactionLagMs: number
   readonly maxCompactionLagMs: number
   /** How long a tombstone stays after the first cleaning that meets it. */
@@ -42,15 +42,15 @@ export interface LogConfig {
   readonly producerIdExpirationMs: number
   /** Set for a topic with remote.storage.enable. */
   readonly tiering?: Tiering | undefined
-  /** Tiered storage is off, and remote.log.delete.on.disable is set: the log gives up its remote records. */
+  /** True if tiered storage is off and remote.log.delete.on.disable is set. The log start offset then moves past all remote records. */
   readonly dropsRemote?: boolean
 }
 
 export interface Tiering {
-  /** As retentionMs and retentionBytes, for the disk alone. Only segments with a remote copy leave it. -1: no limit. */
+  /** Like retentionMs and retentionBytes, but for local segments. Only uploaded segments are deleted. -1 means no limit. */
   readonly localRetentionMs: number
   readonly localRetentionBytes: number
-  /** No more segments leave the disk. */
+  /** remote.log.copy.disable. While it is set, local retention deletes no segments. */
   readonly isCopyDisabled: boolean
 }
 

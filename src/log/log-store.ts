@@ -43,15 +43,15 @@ export interface LogStoreOptions {
   /** The node's data directory. */
   readonly directory: string
   readonly meta: Kv
-  /** For the index database; see KvOpenOptions. */
+  /** How the index database handles a full disk; see KvOpenOptions. */
   readonly whenFull?: WhenFull
-  /** The node's last shutdown was orderly, so the checkpoints can be trusted. */
+  /** The node's last shutdown was clean, so the checkpoints can be trusted. */
   readonly clean: boolean
   /** Stops the node, because a write or flush failed or there is a bug. Called once. */
   readonly fail: (error: Error) => void
   /** Memory for the newest bytes of all logs together. Default 64 MiB, less with a small heap. */
   readonly hotTailBytes?: number
-  /** Lower limit of index.interval.bytes. Default 32 KiB. */
+  /** Minimum for index.interval.bytes. Default 32 KiB. */
   readonly minIndexIntervalBytes?: number
   /** Number of idle segment files that stay open. Default 1000. */
   readonly maxIdleFiles?: number
@@ -59,7 +59,7 @@ export interface LogStoreOptions {
   readonly maxFiles?: number | undefined
   /** Limit of `logs/set-aside` (directory/set-aside.ts). Default: none. */
   readonly maxSetAsideBytes?: number | undefined
-  /** Default: this node has no tiered storage. */
+  /** The node's tiered storage; undefined if it has none. */
   readonly remote?: RemoteStorage | undefined
 }
 
@@ -69,8 +69,8 @@ export interface PartitionOptions extends LogEvents {
   readonly partition: number
   readonly config: LogConfig
   /**
-   * The partition's leader epoch in the metadata log; undefined: unknown. Batches of later epochs are damaged, so an epoch must be durable
-   * in the metadata log before its first batch is appended.
+   * The partition's leader epoch in the metadata log, if known. Recovery treats batches with a higher epoch as damaged. So an epoch must be
+   * durable in the metadata log before its first batch is appended.
    */
   readonly leaderEpoch?: number | undefined
 }
@@ -80,15 +80,18 @@ export interface OpenedPartition {
   readonly verdict: Verdict
   /** The log may lack records that were acknowledged before the restart. */
   readonly loose: boolean
-  /** It is loose, and the last shutdown was not orderly; or a search for a better log was interrupted. */
+  /**
+   * True if this replica must compare its log with the others before it serves as leader. Either a crash may have lost acknowledged
+   * records, or a restart interrupted an earlier comparison.
+   */
   readonly isDoubted: boolean
-  /** The last high watermark known from before the restart; at least the local start. */
+  /** The last high watermark known from before the restart; at least the local start offset. */
   readonly highWatermark: number
 }
 
 /** The disk was too full to open a log. `reopenDamaged` tries it again. */
 export class NoSpaceToOpenError extends EnvError {
-  /** The opening has already found lost or damaged records. */
+  /** True if recovery had already found lost or damaged records when it ran out of space. */
   readonly isDamaged: boolean
   /** The log may lack records that were acknowledged before the restart. */
   readonly loose: boolean
@@ -100,7 +103,7 @@ export class NoSpaceToOpenError extends EnvError {
   }
 }
 
-/** An open log, or one that could not be opened. */
+/** The log that owns a folder: an open log, or a placeholder for a log that failed to open. */
 type FolderOwner = Pick<PartitionLog, 'topic' | 'topicId' | 'partition' | 'config' | 'abandon'>
 
 const MIN_INDEX_INTERVAL_BYTES = 32 * 1024
@@ -126,18 +129,18 @@ export class LogStore {
   readonly #pace = new CheckpointPace()
   readonly #segmentLimit = { bytes: Number.POSITIVE_INFINITY }
   readonly #logs = new Map<string, PartitionLog>()
-  /** Entries of both databases for logs that are not opened yet, by log id. */
+  /** Entries of the `index` and `meta` databases for logs that are not opened yet, by log id. */
   readonly #catalogs: Map<string, CatalogContents>
   readonly #states: Map<string, DurableLogState>
   /** Folder names in use. */
   readonly #folders: FolderNames
-  /** By folder name: the last task. Openings and deletions with the same folder name run one after another. */
+  /** The last queued task for each folder name. Opening and deleting logs with the same folder name must not overlap. */
   readonly #byFolder = new Map<string, Promise<unknown>>()
   /** The log that uses a folder, by folder name. */
   readonly #openIn = new Map<string, FolderOwner>()
-  /** The timers of deleted folders, by path. */
+  /** The file.delete.delay.ms timers of folders that await deletion, by path. */
   readonly #deleteTimers = new Map<string, Timer>()
-  /** Number for the next deleted folder. */
+  /** A counter that gives each folder in `logs/deleted` a unique suffix. */
   #deletedCount = 0
   #removals: Promise<void> = Promise.resolve()
   #remembering: Promise<void> = Promise.resolve()
@@ -184,17 +187,17 @@ export class LogStore {
     return this.#logs.values()
   }
 
-  /** Size of `logs/set-aside`, from which the operator may delete at any time. It does not wait for a disk that hangs. */
+  /** Measures `logs/set-aside`, which an operator may empty at any time. If the disk hangs, returns the last known size. */
   setAsideBytes(): Promise<number> {
     return this.#setAsideBytes.read()
   }
 
-  /** For a disk budget: segments close at this size, if segment.bytes is larger. */
+  /** Caps segment.bytes for all logs of this node. The node's disk budget sets the cap. */
   limitSegments(bytes: number): void {
     this.#segmentLimit.bytes = bytes
   }
 
-  /** Settles when the files of all deleted partitions are gone, without their delay. */
+  /** Deletes the files of all deleted partitions now, without waiting for file.delete.delay.ms. */
   removeDeletedNow(): Promise<void> {
     for (const path of [...this.#deleteTimers.keys()]) this.#remove(path)
     return this.#removals
@@ -202,14 +205,14 @@ export class LogStore {
 
   /**
    * Opens a log, or creates it. Nothing is written for a new log before its first append.
-   * @returns also the verdict of recovery/recovery.ts
+   * @returns the log, and the outcome of its recovery (recovery/recovery.ts)
    * @throws EnvError; a NoSpaceToOpenError when the disk is full
    */
   openPartition(p: PartitionOptions): Promise<OpenedPartition> {
     const folderName = this.#folders.of(p)
     this.#folders.reserve(folderName)
     return this.#withFolderLock(folderName, async () => {
-      // The folder still belongs to a deleted topic of the same name. A later `deletePartition` for that topic finds it done.
+      // If a deleted topic of the same name still owns the folder, delete its log now, ahead of its own `deletePartition` call.
       const old = this.#openIn.get(folderName)
       if (old !== undefined) await this.#delete(old)
       return this.#open(p)
@@ -217,10 +220,10 @@ export class LogStore {
   }
 
   /**
-   * Opens a log again.
-   * After a read that found damage, the whole log is read and checked, the damage is set aside, and the verdict is `corrupt` until somebody
-   * accepts the rest. Unflushed records are given up.
-   * After a NoSpaceToOpenError the opening is repeated, with the verdict that it would have had.
+   * Opens a log again, in one of two cases:
+   * - A read found damage. Pending writes are discarded, the whole log is scanned, and the damaged part is set aside. The verdict stays
+   *   `corrupt` until `PartitionLog.acceptDamage` is called.
+   * - Opening failed with a NoSpaceToOpenError. Recovery runs again, and reaches the same verdict as it would have with free space.
    */
   reopenDamaged(p: PartitionOptions): Promise<OpenedPartition> {
     return this.#withFolderLock(this.#folders.of(p), async () => {
@@ -232,13 +235,13 @@ export class LogStore {
       const id = logId(p.topicId, p.partition)
       const key = id.toString('hex')
       const state = (await loadDurableStates(this.#o.meta, id)).get(key) ?? noDurableState()
-      // The mark may be missing in `meta` because the disk was full.
+      // Carry over the `damaged` flag from memory, because a full disk may have kept it from being stored.
       if (this.#states.get(key)?.marks.has('damaged')) state.marks.add('damaged')
       return this.#open(p, state)
     })
   }
 
-  /** @param again  the present state in `meta`, for a log that was open before or whose last opening failed */
+  /** @param again  when a log is reopened, its freshly loaded state from the `meta` database */
   async #open(p: PartitionOptions, again?: DurableLogState): Promise<OpenedPartition> {
     const folderName = this.#folders.of(p)
     const directory = this.#directory(p, this.#folders.has(folderName))
@@ -265,7 +268,7 @@ export class LogStore {
     const opened = await PartitionLog.open(shared, directory, o).catch((error: Error) => {
       if (!this.#openIn.has(folderName)) this.#openIn.set(folderName, { ...p, abandon: () => Promise.resolve() })
       if (!isFullDisk(error)) throw error
-      // Without these entries the next opening would not know what was flushed, and take damaged records for a torn end.
+      // Keep the entries for the retry. Without them, recovery would not know the flushed offset, and mistake corruption for a torn write.
       this.#catalogs.set(id, contents)
       this.#states.set(id, state)
       throw new NoSpaceToOpenError(error, state)
@@ -311,7 +314,7 @@ export class LogStore {
 
   /**
    * Moves folders of unknown logs to `logs/set-aside`, and deletes their entries in the index.
-   * @param o.expected  names of folders whose logs are opened next: the opening checks to which log they belong
+   * @param o.expected  folders to skip because their logs are about to be opened. Recovery checks their topic ids
    */
   async setAsideUnknown(known: (topicId: Uuid, partition: number) => boolean, o: { expected?: ReadonlySet<string> } = {}): Promise<void> {
     for (const hex of this.#catalogs.keys()) {
@@ -322,7 +325,7 @@ export class LogStore {
     }
     for (const name of this.#folders.all().filter(folder => o.expected?.has(folder) !== true)) {
       await this.#withFolderLock(name, async () => {
-        // Meanwhile a new log may have taken the name. It has set aside the old folder, and may be deleted by now.
+        // While this task was queued, a new log may have taken the name. That log has then already moved the old folder away.
         if (this.#openIn.has(name) || !this.#folders.has(name)) return
         const directory = `${this.#logsDirectory}/${name}`
         const topicId = await readIdentity(this.#env.disk, directory)
@@ -334,7 +337,7 @@ export class LogStore {
     }
   }
 
-  /** Stores high watermarks for the next start, when they show whether a leader lacks acknowledged records. Durable soon after the call. */
+  /** Checkpoints high watermarks in the background. After a restart, they reveal a leader that lacks acknowledged records. */
   rememberHighWatermarks(of: readonly { readonly log: PartitionLog; readonly highWatermark: number }[]): void {
     const operations = of.flatMap(({ log, highWatermark: offset }) => {
       const leaderEpoch = log.leaderEpochAt(offset - 1)
@@ -348,7 +351,7 @@ export class LogStore {
     this.#remembering = Promise.all([this.#remembering, write]).then(() => {})
   }
 
-  /** Flushes everything and writes the checkpoints. @throws the first error of a log that could not be closed in order */
+  /** Flushes everything and writes the checkpoints. @throws the first error of a log that could not be closed cleanly */
   async close(): Promise<void> {
     for (const timer of this.#deleteTimers.values()) timer.cancel()
     const results = await Promise.allSettled([...this.#logs.values()].map(log => log.close()))
@@ -364,8 +367,8 @@ export class LogStore {
   // -------------------------------------------------------------------------------------------------------------------------------------
 
   /**
-   * All segment files are flushed, so the close is orderly even without this write. A full disk must not make the close fail: the directory
-   * would not be marked clean, and the next opening would take damage near the end of a log for unflushed records and cut it.
+   * Syncs the index database at shutdown. A full disk is only logged, since all segment files are already flushed. Failing here would make
+   * the shutdown unclean, and the next recovery could then mistake corruption near a log's end for a torn write.
    */
   async #makeIndexDurable(): Promise<void> {
     try {
@@ -436,8 +439,8 @@ export class LogStore {
   }
 
   /**
-   * Renames a deleted folder again after `meta` has forgotten its log. If the same partition comes back before the files are deleted, the
-   * new name shows that the entries in `meta` belong to the new log.
+   * Syncs the deletion of a log's entries in `meta`, and then adds a numeric suffix to its deleted folder. At startup, only folders without
+   * a suffix have their entries deleted. This protects the entries of a partition that was assigned to this node again.
    */
   async #noteForgotten(path: string): Promise<string> {
     await this.#o.meta.batch([{ type: 'delete', key: SYNC_KEY }], { sync: true })
@@ -483,7 +486,8 @@ export class LogStore {
 }
 
 /**
- * A stored high watermark is valid if the record before it has the same leader epoch: after a cut, other records may have taken its place.
+ * Picks the high watermark to start with. A stored value counts only if the record before it still has the stored leader epoch.
+ * Example: (offset 10, epoch 3) is stored. If offset 9 now has epoch 4, the log was truncated and refilled, and the value is ignored.
  */
 function inheritedHighWatermark(log: PartitionLog, remembered: readonly (StoredHighWatermark | undefined)[]): number {
   const ours = remembered.filter(

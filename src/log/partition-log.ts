@@ -38,18 +38,18 @@ import { type LogListener, type LogState, type SharedLogResources, sizeOfLog } f
 import { epochsStored, noteEpoch } from './state/stored-epochs.ts'
 import { LogTiers } from './tiers.ts'
 
-/** Functions that the owner of a log gives it. The log never calls them while the owner calls it. */
+/** Callbacks to the log's owner. They never run synchronously inside one of the owner's calls to the log. */
 export interface LogEvents {
-  /** The written or flushed offset moved, or the log gave up what was not written. */
+  /** Called when the written or flushed offset has moved, or when unwritten records were discarded. */
   readonly onProgress: (log: PartitionLog) => void
   readonly isAwaited?: IsAwaited | undefined
-  /** A read found damage. The log takes no more records, and must be opened again. May be called more than once. */
+  /** Called when a read finds damage, possibly more than once. The log refuses appends until it is reopened. */
   readonly onDamage?: ((log: PartitionLog, error: Error) => void) | undefined
 }
 
 interface LogSettings {
   readonly config: LogConfig
-  /** Undefined: this node has no tiered storage. */
+  /** The node's tiered storage; undefined if it has none. */
   readonly remote?: RemoteStorage | undefined
 }
 
@@ -63,7 +63,7 @@ export class PartitionLog {
   readonly compaction: LogCompaction
   readonly tiers: LogTiers
   readonly #log: LogState
-  /** The highest offset to which the start is being moved; 0: no move is under way. */
+  /** The highest target of the pending `setLogStartOffset` calls; 0 if there are none. */
   #movingStartTo = 0
 
   static async open(
@@ -103,7 +103,7 @@ export class PartitionLog {
     return this.#log.localStartOffset
   }
 
-  /** The log start offset after the moves that are under way. */
+  /** The log start offset once all pending `setLogStartOffset` calls have finished. */
   get nextLogStartOffset(): number {
     return Math.max(this.#log.logStartOffset, this.#movingStartTo)
   }
@@ -113,7 +113,7 @@ export class PartitionLog {
     return this.#log.logEndOffset
   }
 
-  /** Records below it can be read. */
+  /** Records below this offset are written to their file and can be read. They may not be flushed yet. */
   get writtenOffset(): number {
     return this.#log.writer.writtenOffset
   }
@@ -123,12 +123,12 @@ export class PartitionLog {
     return this.#log.writer.totalWrittenBytes
   }
 
-  /** Records below it are on disk. */
+  /** Records below this offset are flushed, and survive a crash. */
   get flushedOffset(): number {
     return flushedOffset(this.#log)
   }
 
-  /** Records below it may be acknowledged: they are flushed, or, when flush.messages is not 1, written. */
+  /** Records below this offset may be acknowledged. It is the flushed offset with flush.messages = 1, otherwise the written offset. */
   get ackableOffset(): number {
     return ackableOffset(this.#log)
   }
@@ -137,7 +137,7 @@ export class PartitionLog {
     return sizeOfLog(this.#log)
   }
 
-  /** Bytes that a cut has taken out of the log, and whose files may still be on the disk. */
+  /** Bytes that a running truncation has removed from the log, but that may still take up disk space. */
   get pendingDeleteBytes(): number {
     return this.#log.bytesBeforeTruncation === 0 ? 0 : Math.max(0, this.#log.bytesBeforeTruncation - this.sizeBytes)
   }
@@ -146,7 +146,7 @@ export class PartitionLog {
     return this.#log.directory.folderName
   }
 
-  /** Those on the disk, oldest first. */
+  /** The local segments, oldest first. */
   get segments(): readonly RetainedSegment[] {
     return this.#log.segments
   }
@@ -156,29 +156,29 @@ export class PartitionLog {
   }
 
   /**
-   * Where the oldest transaction begins that is open, or whose end is not below the high watermark. undefined: there is none, and all
-   * records below the high watermark are stable.
+   * First offset of the oldest transaction that is open, or whose marker is not yet below the high watermark. If it is undefined, the last
+   * stable offset equals the high watermark.
    */
   get firstUnstableOffset(): number | undefined {
     const offset = this.#log.producers.firstUnstableOffset
     return offset === undefined ? undefined : Math.max(offset, this.#log.logStartOffset)
   }
 
-  /** To be called when the high watermark moved. */
+  /** Tells the log its new high watermark, so that the last stable offset can advance. */
   replicatedUpTo(highWatermark: number): void {
     this.#log.replicatedOffset = highWatermark
     this.#log.producers.replicatedUpTo(highWatermark)
   }
 
   /**
-   * Why appends are refused: the disk is full, the log is damaged, the node fails, or the log is closed. Records after `writtenOffset` are
-   * then given up.
+   * The reason why appends are refused: a full disk, damage, an I/O failure, or a closed log. Records from `writtenOffset` on may then
+   * never be written.
    */
   get refusal(): Error | undefined {
     return this.#log.refusal
   }
 
-  /** -1: unknown. */
+  /** The leader epoch of the record at `offset`; -1 if unknown. */
   leaderEpochAt(offset: number): number {
     return this.epochs.epochAt(offset)
   }
@@ -193,9 +193,9 @@ export class PartitionLog {
   // ----------------------------------------------------------------------------------------------------------------------------- append
 
   /**
-   * Validates one batch, checks its producer's sequence, assigns offsets and queues it for this turn's write. `onProgress` reports when it
-   * is written and flushed; there is no promise per append.
-   * @param b  exactly one batch with baseOffset 0; changed in place, or replaced when it must be rebuilt, and kept by reference
+   * Validates one batch, checks its producer's sequence, assigns offsets and queues it for writing. `onProgress` reports when it is written
+   * and flushed; there is no promise per append.
+   * @param b  exactly one batch with baseOffset 0. The log may change this buffer, and keeps it without a copy
    */
   appendAsLeader(b: Buffer, o: LeaderAppend): AppendResult {
     return appendFromClient(this.#log, b, o)
@@ -205,25 +205,25 @@ export class PartitionLog {
    * Appends records as the leader sent them, byte for byte.
    * @param records  one or more whole batches; kept by reference
    * @throws KafkaError CORRUPT_MESSAGE | OFFSET_OUT_OF_RANGE | FENCED_LEADER_EPOCH (batches/verify.ts) | KAFKA_STORAGE_ERROR; the batches
-   *   before the wrong one stay
+   *   before the invalid one stay appended
    */
   appendAsFollower(records: Buffer, o: FollowerAppend = {}): void {
     appendFromLeader(this.#log, records, o)
   }
 
-  /** Appends batches of an archive, or of another replica, at their own offsets (append/restored.ts). */
+  /** Appends batches from a backup or from another replica, and keeps their original offsets (append/restored.ts). */
   appendRestored(records: Buffer, o: RestoredAppend): AppendResult {
     return appendRestored(this.#log, records, o)
   }
 
-  /** A leader epoch begins at the log's end. It counts at once; durable when it settles. */
+  /** Starts a leader epoch at the log end offset. It takes effect at once, and is durable when the promise resolves. */
   beginEpoch(epoch: number): Promise<void> {
     assert(epoch >= this.epochs.latestEpoch, `cannot start leader epoch ${epoch}: the log already has epoch ${this.epochs.latestEpoch}`)
     noteEpoch(this.#log, epoch, this.#log.logEndOffset)
     return epochsStored(this.#log)
   }
 
-  /** Sets or clears the mark `uncompared` (directory/durable-state.ts). Durable soon after the call. */
+  /** Stores, in the background, whether this leader still has to check that no other replica has a more complete log. */
   markUncompared(isUncompared: boolean): void {
     const log = this.#log
     if (log.isUncompared === isUncompared) return
@@ -231,7 +231,7 @@ export class PartitionLog {
     log.directory.durable.setMark('uncompared', isUncompared).catch((error: Error) => failLog(log, error))
   }
 
-  /** The disk has free space again: a log that was stopped by a full disk takes records again. */
+  /** Accepts appends again after a full disk. Call it when the disk has free space. */
   resume(): void {
     resume(this.#log)
   }
@@ -239,8 +239,9 @@ export class PartitionLog {
   // ------------------------------------------------------------------------------------------------------------------------------- read
 
   /**
-   * Whole batches from the one that holds `offset`, by reference, up to the bounds. One call reads from one segment, or from the hot tail;
-   * from the hot tail it is synchronous. Before the local start it may wait for a remote store: see `LogTiers.prepare`.
+   * Reads whole batches within the bounds, starting with the batch that holds `offset`. The result may share memory with the log. One call
+   * reads from one segment, or synchronously from the in-memory hot tail. A read below the local start offset may wait for the remote
+   * store: see `LogTiers.prepare`.
    * @throws KafkaError OFFSET_OUT_OF_RANGE | KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
    */
   read(o: ReadBounds): LogSlice | Promise<LogSlice> {
@@ -290,7 +291,7 @@ export class PartitionLog {
   // --------------------------------------------------------------------------------------------------------------------- start and end
 
   /**
-   * Records below `offset` are deleted; durable when it settles. The next retention run deletes their segments.
+   * Durably advances the log start offset. The next retention run deletes the segments below it.
    * @param offset  at most the written offset
    */
   setLogStartOffset(offset: number): Promise<void> {
@@ -303,7 +304,7 @@ export class PartitionLog {
     return moved
   }
 
-  /** Closes the active segment if it has records below `offset`. When it settles, the segment can be archived or compacted. */
+  /** Closes the active segment if it has records below `offset`. When it resolves, the segment can be archived or compacted. */
   closeSegmentBelow(offset: number): Promise<void> {
     const log = this.#log
     return runExclusive(log, async () => {
@@ -323,14 +324,14 @@ export class PartitionLog {
     return runExclusive(this.#log, async () => forgetExpiredProducers(this.#log, nowMs))
   }
 
-  /** Deletes the segments whose records are all below the log start, however young. @returns the number of deleted segments */
+  /** Deletes the segments whose records are all below the log start, regardless of age. @returns the number of deleted segments */
   deleteSegmentsBelowStart(highWatermark: number): Promise<number> {
     return runExclusive(this.#log, () => deleteBelowStart(this.#log, highWatermark))
   }
 
   /**
-   * Cuts the log so that it ends at `offset`, or before the batch that holds it, or where it starts (recovery/truncation.ts). Nothing may
-   * be appended meanwhile. An epoch that begins at the end without records is forgotten. A cut among the remote records removes all.
+   * Truncates the log to `offset`, rounded down to a batch boundary, and removes the leader epochs from there on. Truncating into compacted
+   * or remote records empties the log (recovery/truncation.ts). The caller must not append meanwhile.
    */
   truncateTo(offset: number): Promise<void> {
     const log = this.#log
@@ -338,26 +339,28 @@ export class PartitionLog {
   }
 
   /**
-   * Copies the records that `truncateTo` would remove.
-   * @returns the folder of the copy; or the error of a full disk, and nothing is kept
+   * Copies the records that `truncateTo` would remove to `logs/set-aside`.
+   * @returns the folder of the copy. If the disk is full, returns the error and leaves no partial copy
    */
   setAsideTail(offset: number): Promise<string | EnvError> {
     return runExclusiveAfterWrites(this.#log, () => setAsideTail(this.#log, offset))
   }
 
   /**
-   * Removes all records: the log then begins at `offset`. This offset lies after the log's end, or also before it when the log is empty.
-   * Nothing may be appended meanwhile.
+   * Removes all records, and restarts the log at `offset`. The offset may be below the log end offset only if the log is empty. The caller
+   * must not append meanwhile.
    */
   truncateFullyAndStartAt(offset: number): Promise<void> {
     return runExclusiveAfterWrites(this.#log, () => emptyLog(this.#log, offset)).then(() => this.tiers.forgetRemote())
   }
 
   /**
-   * The rest of a damaged log counts as the whole log from now on: the operator elected it, or a leader fills it up.
-   * A leader fills up only the end. So a follower that has lost its first records sets the others aside, and fetches all of them again:
-   * when it leads later, every other replica would delete the records before its start.
-   * @throws EnvError of a full disk; the call may be repeated
+   * Puts a damaged log back into service, because an operator has elected this replica or because it will catch up from a leader.
+   *
+   * A follower that has lost its first segments sets the rest aside, and fetches the whole log again. Example: it lost offsets 0-99 and
+   * still has 100-199. Fetching from 200 would leave its log start offset at 100, and as a later leader it would make all replicas delete
+   * 0-99.
+   * @throws EnvError if the disk is full; the call may be repeated
    */
   async acceptDamage(o: { readonly follows?: boolean } = {}): Promise<void> {
     const log = this.#log
@@ -372,12 +375,12 @@ export class PartitionLog {
 
   // ------------------------------------------------------------------------------------------------------------------------------ close
 
-  /** Settles when everything appended so far is on disk. */
+  /** Resolves when everything appended so far is on disk. */
   flush(): Promise<void> {
     return flush(this.#log)
   }
 
-  /** Flushes, writes a checkpoint that says so, and closes the files. */
+  /** Flushes the log, writes the checkpoint of a clean shutdown, and closes the files. */
   async close(): Promise<void> {
     const log = this.#log
     await this.compaction.stop()
@@ -395,7 +398,7 @@ export class PartitionLog {
     })
   }
 
-  /** Closes the files without writing to them: they are about to be deleted. */
+  /** Closes the files without flushing them, because the log is about to be deleted, or reopened after damage. */
   async abandon(): Promise<void> {
     const log = this.#log
     if (log.phase === 'open') log.phase = 'abandoned'

@@ -1,8 +1,8 @@
-// A log loses its oldest records: its start offset moves, and segments beyond the retention limits are deleted.
-// Facts: as in Kafka's UnifiedLog.deleteOldSegments whole segments are deleted, oldest first, and never beyond the high watermark. That
-// includes the active segment, which is closed first. Age is measured by record timestamps, so a record with a future timestamp keeps its
-// segment. We differ from Kafka: a segment without any timestamp does not expire by time. Kafka takes the file's modification time.
-// For local retention alone, a segment with a timestamp in the future or without any is as old as its file (KAFKA-20609).
+// Retention: advances the log start offset, and deletes segments that exceed the retention limits.
+// As in Kafka's UnifiedLog.deleteOldSegments, whole segments are deleted, oldest first, and never beyond the high watermark. An expired
+// active segment is rolled first. Age is measured by record timestamps, so a record with a future timestamp keeps its segment.
+// We differ from Kafka: a segment without any timestamp does not expire by time, while Kafka uses the file's modification time.
+// Only local retention uses that time, for segments whose timestamp is missing or in the future (KAFKA-20609).
 
 import { EnvError } from '../env/env.ts'
 import { assert } from '../util/assert.ts'
@@ -18,7 +18,7 @@ export interface RetainedSegment {
   /** Base offset of the next segment; for the last one the log's end. */
   readonly endOffset: number
   readonly sizeBytes: number
-  /** -1 when no record has one. */
+  /** The largest record timestamp in the segment; -1 if no record has a timestamp. */
   readonly maxTimestamp: number
 }
 
@@ -26,13 +26,13 @@ export interface RetentionRule {
   readonly logStartOffset: number
   readonly highWatermark: number
   readonly nowMs: number
-  /** -1: no limit. */
+  /** For both retentionMs and retentionBytes, -1 means no limit. */
   readonly retentionMs: number
   readonly retentionBytes: number
   readonly cleanupPolicy: readonly ('delete' | 'compact')[]
 }
 
-/** Runs alone in the log, as do the functions below. @param offset  at most the written offset */
+/** Advances the log start offset, at most to the written offset. The caller holds the log's lock, as for all deletions in this file. */
 export async function moveStart(log: LogState, offset: number): Promise<void> {
   if (offset <= log.logStartOffset) return
   const { writtenOffset } = log.writer
@@ -51,8 +51,8 @@ async function setStart(log: LogState, start: LogStart): Promise<void> {
 
 /**
  * Forgets expired producers and deletes segments beyond the retention limits.
- * @param o.remote  the records before the local start, oldest first
- * @returns how many segments, remote ones included
+ * @param o.remote  the remote segments, oldest first
+ * @returns the number of deleted segments, remote ones included
  */
 export async function deleteExpired(
   log: LogState,
@@ -70,7 +70,7 @@ export function forgetExpiredProducers(log: LogState, nowMs: number): void {
   log.shared.producers.note(log.producers)
 }
 
-/** Deletes the segments whose records are all below the log start. Age and size do not count. @returns how many segments */
+/** Deletes the segments whose records are all below the log start. Age and size do not count. @returns the number of deleted segments */
 export function deleteBelowStart(log: LogState, highWatermark: number): Promise<number> {
   const count = expiredCount(log.segments, { ...NO_LIMITS, ...boundsOf(log, highWatermark) })
   return deleteOldest(log, count, offset => moveStart(log, offset))
@@ -78,7 +78,7 @@ export function deleteBelowStart(log: LogState, highWatermark: number): Promise<
 
 /**
  * Deletes the segments that end at or before `endOffset` from the disk. The log start stays, so their records are remote from now on.
- * @returns how many segments
+ * @returns the number of deleted segments
  */
 export function deleteLocalCopies(log: LogState, endOffset: number): Promise<number> {
   const count = expiredCount(log.segments, { ...NO_LIMITS, ...boundsOf(log, endOffset), logStartOffset: endOffset })
@@ -87,7 +87,7 @@ export function deleteLocalCopies(log: LogState, endOffset: number): Promise<num
   )
 }
 
-/** The segments on the disk as local retention sees them. The file's time replaces a timestamp that is missing or lies in the future. */
+/** Returns the local segments for local retention. A missing or future timestamp is replaced by the file's modification time. */
 export async function datedByFiles(log: LogState, o: Pick<RetentionRule, 'nowMs' | 'retentionMs'>): Promise<readonly RetainedSegment[]> {
   const times = new Map<RetainedSegment, number>()
   for (const segment of o.retentionMs < 0 ? [] : [...log.segments]) {
@@ -101,7 +101,7 @@ export async function datedByFiles(log: LogState, o: Pick<RetentionRule, 'nowMs'
   })
 }
 
-/** Undefined if the disk does not tell it. The next run asks again. */
+/** The file's modification time; undefined if it cannot be read. The next retention run tries again. */
 async function fileTime({ directory }: LogState, path: string): Promise<number | undefined> {
   try {
     return await directory.disk.writtenAt?.(path)
@@ -113,12 +113,12 @@ async function fileTime({ directory }: LogState, path: string): Promise<number |
 
 const NO_LIMITS = { nowMs: 0, retentionMs: -1, retentionBytes: -1, cleanupPolicy: [] } as const
 
-/** A follower may know a high watermark beyond its written end. Records after that end may still be given up. */
+/** Caps the high watermark at the written offset. On a follower it can be higher, but a full disk may still discard unwritten records. */
 function boundsOf({ logStartOffset, writer }: LogState, highWatermark: number): Pick<RetentionRule, 'logStartOffset' | 'highWatermark'> {
   return { logStartOffset, highWatermark: Math.min(highWatermark, writer.writtenOffset) }
 }
 
-/** @param startAt  durably notes the offset of the first segment that stays */
+/** Deletes the oldest `count` segments. @param startAt  durably stores the new start offset, before any file is deleted */
 async function deleteOldest(log: LogState, count: number, startAt: (offset: number) => Promise<void>): Promise<number> {
   const { shared, directory, checkpoints } = log
   if (count === 0) return 0
@@ -138,7 +138,7 @@ async function deleteOldest(log: LogState, count: number, startAt: (offset: numb
   return count
 }
 
-/** How many of the segments, from the oldest on, are to be deleted. An empty segment never is. */
+/** Counts the oldest segments that retention may delete. An empty segment is never deleted. */
 export function expiredCount(segments: readonly RetainedSegment[], rule: RetentionRule): number {
   const mayExpire = rule.cleanupPolicy.includes('delete')
   let excessBytes = mayExpire && rule.retentionBytes >= 0 ? segments.reduce((sum, s) => sum + s.sizeBytes, 0) - rule.retentionBytes : -1

@@ -1,7 +1,9 @@
-// A log with tiered storage has two tiers: remote segments from the log start to the local start, and the disk from there on (KIP-405).
+// A log with tiered storage has two tiers: remote segments from the log start to the local start offset, and the disk from there on
+// (KIP-405).
 // The log keeps both offsets and the leader epochs of both tiers itself, so only reads of old records depend on the remote store.
-// Here is everything that concerns both tiers. For other logs the remote tier is empty.
-// We differ from Kafka: a follower gets the epochs and the producers at the local start from its leader, and not from the remote store.
+// This file has the operations that span both tiers. Without tiered storage, the remote tier is empty.
+// We differ from Kafka: a follower gets the epochs and the producers at the local start offset from its leader, and not from the remote
+// store.
 
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../protocol/errors.ts'
 import { closeActive } from './append/roll.ts'
@@ -20,13 +22,13 @@ import type { LogState } from './state/state.ts'
 
 export type { LocalStart } from './recovery/truncation.ts'
 
-/** For a node that has remote records and cannot read them. */
+/** Advice for the operator of a node whose logs have remote records, but which was started without tiered storage. */
 export const NO_STORAGE_ADVICE = 'start this node with the --archive of its cluster, and with remote.log.storage.system.enable=true'
 
 export class LogTiers {
   readonly #log: LogState
   readonly #storage: RemoteStorage | undefined
-  /** Opened on first use. */
+  /** The log's remote tier, opened on first use. */
   #remote: RemoteLog | undefined
 
   /** @param storage  undefined: this node has no tiered storage */
@@ -49,7 +51,7 @@ export class LogTiers {
     return this.#remote
   }
 
-  /** Undefined unless this node has tiered storage, and the log has it or has remote records. */
+  /** The remote tier, if it is in use: the node has tiered storage, and the topic enables it or still has remote records. */
   get copies(): RemoteLog | undefined {
     return this.#storage === undefined || (this.#log.config.tiering === undefined && !this.hasRemote) ? undefined : this.remote
   }
@@ -59,25 +61,28 @@ export class LogTiers {
     return this.copies?.copiedOffset ?? this.#log.localStartOffset
   }
 
-  /** The log was closed, or begins anew: blocks in memory are not its records any more. */
+  /** Drops the cached remote blocks, because the log was closed or emptied. */
   forgetRemote(): void {
     this.#remote?.close()
     this.#remote = undefined
   }
 
-  /** A missing remote.storage.enable alone deletes nothing: the setting may have been lost with the metadata. */
+  /**
+   * Drops the remote records if the topic's configuration explicitly asks for it. An unset remote.storage.enable is not enough, because the
+   * setting may have been lost with the metadata.
+   */
   configured(): void {
     const log = this.#log
     if (log.config.dropsRemote !== true || !this.hasRemote) return
-    // A failing disk has already stopped the node.
+    // The error can be ignored here: `runExclusive` stops the node if the write fails.
     runExclusive(log, () => moveStart(log, log.localStartOffset)).catch(() => {})
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- read
 
   /**
-   * For requests that must not wait for the remote store: begins to load the records at this offset.
-   * @returns undefined if they can be read now, also with read_committed; else the load, or the error of a recent one
+   * Starts to load remote records in the background, for requests that must not block on the remote store.
+   * @returns undefined if `offset` can be read now; otherwise the load to wait for, or the error of a load that just failed
    */
   prepare(offset: number): RemoteLoad | KafkaError | undefined {
     const { logStartOffset, localStartOffset } = this.#log
@@ -87,7 +92,7 @@ export class LogTiers {
 
   async offsetForTimestamp(timestamp: number, endOffset: number): Promise<TimestampedOffset | undefined> {
     const log = this.#log
-    // More records may leave the disk during the search.
+    // This is a loop because the local start offset may advance during the search.
     for (let startOffset = log.logStartOffset; startOffset < Math.min(log.localStartOffset, endOffset); ) {
       const range = { startOffset, endOffset: Math.min(log.localStartOffset, endOffset) }
       const found = await this.remote.firstAtOrAfter(timestamp, range)
@@ -115,8 +120,8 @@ export class LogTiers {
   // -------------------------------------------------------------------------------------------------------------------------- retention
 
   /**
-   * The remote tier as retention sees it. Offsets whose copies are not known count as one byte without a timestamp: they expire only if
-   * the records after them exceed retention.bytes.
+   * The remote segments, as input for retention. An offset range with no known segment gets a placeholder of one byte without a timestamp.
+   * It never expires by time, only if the records after it reach retention.bytes.
    */
   get remoteSegments(): RetainedSegment[] {
     const { logStartOffset, localStartOffset } = this.#log
@@ -129,7 +134,7 @@ export class LogTiers {
       const { baseOffset, maxTimestamp } = segment
       if (baseOffset >= localStartOffset) break
       addUnknown(baseOffset)
-      // The leader that made the copy may have closed its segments at other offsets.
+      // Count only the part below the local start offset. The leader that uploaded the segment may have rolled at other offsets.
       const endOffset = Math.min(segment.endOffset, localStartOffset)
       const sizeBytes = Math.ceil((segment.sizeBytes * (endOffset - baseOffset)) / (segment.endOffset - baseOffset))
       found.push({ baseOffset, endOffset, sizeBytes: Math.max(1, sizeBytes), maxTimestamp })
@@ -138,7 +143,7 @@ export class LogTiers {
     return found
   }
 
-  /** Records below may leave the disk. @param lastStableOffset  of this replica */
+  /** Records below the returned offset are safely in the remote store, and may be deleted locally. At most `lastStableOffset`. */
   archivedOffset(lastStableOffset: number): number {
     const { config, localStartOffset } = this.#log
     const archivedOffset = config.tiering?.isCopyDisabled === false ? this.copies?.archivedOffset : undefined
@@ -152,7 +157,7 @@ export class LogTiers {
 
   /**
    * Deletes the archived segments that are past the local retention.
-   * @param o.mayRoll  an active segment that is past it is closed, so that it is copied. As in Kafka, leaders do that
+   * @param o.mayRoll  roll an expired active segment, so that it can be uploaded. As in Kafka, only leaders do that
    * @returns the number of deleted segments
    */
   expireLocal(o: { readonly lastStableOffset: number; readonly nowMs: number; readonly mayRoll: boolean }): Promise<number> {
@@ -175,9 +180,10 @@ export class LogTiers {
   // -------------------------------------------------------------------------------------------------------------------------- followers
 
   /**
-   * The facts with which a follower begins without the remote records.
-   * @param atMost  it begins with the last segment that starts at or before this offset, or else at the local start
-   * @returns undefined if this log has no remote records. @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
+   * On the leader, builds the offsets, epochs and producer snapshot that let a follower start without fetching the remote records.
+   * @param atMost  the follower starts at the last segment boundary at or before this offset, or else at the local start offset
+   * @returns undefined if the log has no remote records, or its local start offset moved meanwhile
+   * @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
    */
   localStart(atMost: number): Promise<LocalStart | undefined> {
     const log = this.#log
@@ -186,25 +192,25 @@ export class LogTiers {
       const before = log.localStartOffset
       const offset = log.segments.findLast(({ baseOffset }) => baseOffset <= atMost)?.baseOffset ?? before
       const producers = encodeProducers(await producersAt(log, offset))
-      // The stored producer state is deleted together with its segment.
+      // If retention deleted segments during the await, their producer snapshots are gone too, and `producers` may be incomplete.
       if (log.localStartOffset !== before || !this.hasRemote) return undefined
       const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < offset)
       return { logStartOffset: log.logStartOffset, localStartOffset: offset, epochs, producers }
     })
   }
 
-  /** Removes all records: the log then begins as its leader says. Nothing may be appended meanwhile. */
+  /** On a follower, empties the log and restarts it from the state that the leader sent. The caller must not append meanwhile. */
   async beginAt(start: LocalStart): Promise<void> {
     await runExclusiveAfterWrites(this.#log, () => this.#restart(start))
     this.configured()
   }
 
-  /** Whether a cut at this offset takes remote records. That happens only after an unclean election. */
+  /** Whether truncating to `offset` would remove remote records. That happens only after an unclean election. */
   truncatesRemote(offset: number): boolean {
     return this.hasRemote && offset < this.#log.localStartOffset
   }
 
-  /** Removes all records of both tiers, and keeps the log start. Must run alone in the log. */
+  /** Removes all records of both tiers, and keeps the log start offset. The caller holds the log's lock. */
   empty(): Promise<void> {
     const { logStartOffset } = this.#log
     return this.#restart({ logStartOffset, localStartOffset: logStartOffset, epochs: [], producers: encodeProducers(new ProducerState()) })

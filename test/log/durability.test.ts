@@ -337,7 +337,7 @@ describe('a failing disk', () => {
     })
   })
 
-  test('a disk that fills up while the log closes loses only unwritten records, and the close is orderly', async () => {
+  test('a disk that fills up while the log closes loses only unwritten records, and the close is clean', async () => {
     const lab = new Lab(3)
     await lab.run(async () => {
       await lab.open()

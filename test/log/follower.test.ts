@@ -102,7 +102,7 @@ test.each(Array.from({ length: 40 }, (_, i) => i))(
     ),
 )
 
-test('an empty log that starts behind the end of its leader can start again at that end, with a power cut at any time', async () => {
+test('an empty log that starts beyond the end of its leader can start again at that end, with a power cut at any time', async () => {
   for (let crashAfterMs = 0; crashAfterMs < 30; crashAfterMs += 1.5) {
     await inLab(
       async lab => {

@@ -202,7 +202,7 @@ describe('unknown folders', () => {
 })
 
 describe('a folder whose name is used again', () => {
-  test('while unknown folders are set aside is set aside once, and the new log is sound', async () => {
+  test('while unknown folders are set aside is set aside once, and the new log is intact', async () => {
     for (let seed = 0; seed < 20; seed++) {
       const lab = new Lab(seed)
       await lab.run(async () => {
@@ -267,7 +267,7 @@ describe('many logs', () => {
     })
   })
 
-  test('open after an orderly close without reading their folders; only file sizes are checked', async () => {
+  test('open after a clean close without reading their folders; only file sizes are checked', async () => {
     const lab = new Lab(7, { config: { segmentBytes: 500 } })
     await lab.run(async () => {
       await lab.openStore({ clean: false })

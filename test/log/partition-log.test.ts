@@ -47,7 +47,7 @@ describe('an append', () => {
     })
   })
 
-  test('survives an orderly restart, after which duplicates are still recognised', async () => {
+  test('survives a clean restart, after which duplicates are still recognised', async () => {
     const lab = new Lab(4)
     await lab.run(async () => {
       await lab.open()

@@ -5,9 +5,9 @@ export type AppendResult =
       readonly ok: true
       readonly baseOffset: number
       readonly lastOffset: number
-      /** -1 on a CreateTime topic. */
+      /** The timestamp that the broker assigned on a LogAppendTime topic; -1 on a CreateTime topic. */
       readonly logAppendTimeMs: number
-      /** The batch was stored before, at these offsets. It is acknowledged like any other: once lastOffset is below the high watermark. */
+      /** True for a retry of a batch that is already stored at these offsets. Its acknowledgement waits for replication like any other. */
       readonly duplicate: boolean
       readonly sizeBytes: number
     }

@@ -1,5 +1,5 @@
-// Records enter a log here, from clients when this broker leads the partition, else from the leader. Both ways are synchronous: the batch
-// has its offset when the call returns, and is written in the same turn of the event loop.
+// Appends batches to a log: on a leader from producers, on a follower from the leader. Both are synchronous: the batch has its offsets when
+// the call returns, and is queued for writing.
 
 import * as batch from '../../protocol/batch.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError, RECORD_LIST_TOO_LARGE } from '../../protocol/errors.ts'
@@ -20,27 +20,27 @@ import { write } from './writer.ts'
 export interface LeaderAppend {
   readonly leaderEpoch: number
   readonly origin: 'client' | 'coordinator'
-  /** Version of the transaction protocol of a marker's coordinator; 0 by default. */
+  /** For a transaction marker, the transaction version that its coordinator uses. Default 0. */
   readonly transactionVersion?: number | undefined
   readonly unpacking?: UnpackBudget | undefined
-  /** Reference to the memory of the batch; retained as long as the batch is kept. */
+  /** Reference to the batch's buffer. The log retains it for as long as it holds the batch in memory. */
   readonly bufferRef?: BufferRef | undefined
 }
 
 export interface FollowerAppend {
-  /** The leader epoch under which the records were fetched. Nothing is taken from the first batch of a later epoch on (KAFKA-18723). */
+  /** The leader epoch of the fetch request. The append stops at the first batch with a higher epoch (KAFKA-18723). */
   readonly leaderEpoch?: number
-  /** Reference to the memory of the records; retained as long as they are kept. */
+  /** Reference to the records' buffer. The log retains it for as long as it holds them in memory. */
   readonly bufferRef?: BufferRef | undefined
 }
 
-/** @param b  exactly one batch with baseOffset 0; changed in place, or replaced when it must be rebuilt, and kept by reference */
+/** Appends as the leader. @param b  exactly one batch with baseOffset 0. The log may change this buffer, and keeps it without a copy */
 export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): AppendResult {
   const { config } = log
   if (log.refusal !== undefined)
     return findStored(log, b) ?? rejected(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)
   const validated = validateBatch(b, config, { now: log.shared.env.clock.wallTime(), origin: o.origin, unpacking: o.unpacking })
-  // A retry of a stored batch is answered as such, even if the clock or the topic's configuration has changed since.
+  // A retry of a stored batch still succeeds, even if it now fails validation because the clock or the topic's configuration changed.
   if (!validated.ok) return findStored(log, b) ?? validated
   const stored = validated.batch
   const baseOffset = log.logEndOffset
@@ -66,7 +66,7 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
   }
 }
 
-/** @param records  one or more whole batches; kept by reference */
+/** Appends as a follower. @param records  one or more whole batches. The log keeps this buffer without a copy */
 export function appendFromLeader(log: LogState, records: Buffer, o: FollowerAppend): void {
   const { leaderEpoch = Number.POSITIVE_INFINITY, bufferRef } = o
   if (log.refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)

@@ -1,4 +1,4 @@
-// Answers to a producer without an append: its batch is in the log already, or its sequence is refused.
+// Produce results for batches that are not appended: duplicates, and batches that the producer state rejects.
 import * as batch from '../../protocol/batch.ts'
 import { type ProducerBatch, readProducerBatch } from '../batches/producer-batch.ts'
 import type { LogConfig } from '../config.ts'
@@ -11,7 +11,7 @@ export interface JudgingLog {
   readonly logEndOffset: number
 }
 
-/** undefined: the batch may be appended. */
+/** Returns the result for a duplicate or rejected batch; undefined if the batch may be appended. */
 export function judgeSequence(
   { config, producers }: JudgingLog,
   it: ProducerBatch,
@@ -23,13 +23,14 @@ export function judgeSequence(
 }
 
 /**
- * The answer to a retry of a stored batch, when nothing can be appended now. undefined: the batch is not in the log, or that is unknown.
+ * Lets the retry of an already stored batch succeed even when an append would be refused.
+ * @returns the original offsets; undefined if the batch is not a known duplicate
  */
 export function findStored({ config, producers, logEndOffset }: JudgingLog, b: Buffer): AppendResult | undefined {
   if (b.length < batch.BATCH_HEADER_BYTES || batch.isControl(b, 0)) return undefined
   const it = readProducerBatch(b, 0)
   const found = it?.type === 'data' ? producers.findDuplicate(it) : undefined
-  // On a full disk the log's end is given up first, and the producer state is rebuilt a little later.
+  // Just after the disk fills up, the producer state may still list discarded batches. They are past the log end offset.
   if (found === undefined || found.lastOffset >= logEndOffset || !batch.crcIsValid(b, 0)) return undefined
   return duplicateOf(found, config)
 }

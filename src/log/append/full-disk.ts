@@ -1,4 +1,6 @@
-// A log whose disk is full ends at its last written batch. It refuses appends until the disk has free space again; reads go on.
+// When the disk is full, a log discards its unwritten batches, and refuses appends until there is free space again. Reads continue.
+// Example: the written offset is 10, the log end offset is 15, and the next write fails with ENOSPC. Offsets 10-14 were never acknowledged.
+// The log end offset and the producer state go back to 10, so that a retry is appended and not mistaken for a duplicate.
 
 import { type EnvError, isFullDisk } from '../../env/env.ts'
 import { findTruncationPoint } from '../segments/truncation-point.ts'
@@ -7,7 +9,7 @@ import { producersAt } from '../state/replay.ts'
 import { type LogState, replaceProducers } from '../state/state.ts'
 import { changeEpochs } from '../state/stored-epochs.ts'
 
-/** @param cut  settles when the file ends at the last written batch */
+/** Rolls the log back to its written offset. @param truncated  resolves when the partial write has been removed from the file */
 export function discardUnwritten(log: LogState, error: EnvError, truncated: Promise<void>): void {
   const { shared, directory, checkpoints } = log
   log.refusal = error
@@ -22,7 +24,7 @@ export function discardUnwritten(log: LogState, error: EnvError, truncated: Prom
     await truncated
     const hasFiles = unwritten.some(segment => segment.exists)
     for (const segment of unwritten) await segment.remove()
-    // After an orderly close the next open trusts the catalog: a power cut must not bring back a file that is not in it.
+    // Make the deletions durable. After a clean shutdown recovery does not list the folder, and could miss a file that reappeared.
     if (hasFiles) await directory.disk.syncDirectory(directory.path)
     const active = log.segments.at(-1)
     if (active !== undefined) {
@@ -34,7 +36,7 @@ export function discardUnwritten(log: LogState, error: EnvError, truncated: Prom
   log.listener.progressed()
 }
 
-/** The disk has free space again: the log takes records as soon as its unwritten end is cut off. */
+/** Accepts appends again after a full disk, as soon as `discardUnwritten` has finished its rollback. */
 export function resume(log: LogState): void {
   void runExclusive(log, async () => {
     if (isFullDisk(log.refusal)) log.refusal = undefined

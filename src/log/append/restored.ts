@@ -1,5 +1,6 @@
-// A leader appends batches of an archive at their own offsets (src/protocol/stored/restored-batches.ts). It takes all of them or none.
-// It does the same with batches that a replica brings from another history of the metadata (src/node/recovery/split-logs.ts).
+// Appends batches on a leader and keeps their original offsets. Either all batches are appended or none. They come from:
+// - a backup that is being restored (src/protocol/stored/restored-batches.ts), or
+// - a replica that accepted them while its metadata log had diverged from the cluster's (src/node/recovery/split-logs.ts).
 import * as batch from '../../protocol/batch.ts'
 import { INVALID_RECORD, KAFKA_STORAGE_ERROR, KafkaError, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
 import { FIRST_RESTORED_PRODUCER_ID, MAX_OFFSET_STEP } from '../../protocol/stored/restored-batches.ts'
@@ -8,16 +9,16 @@ import type { LogState } from '../state/state.ts'
 import { appendFromLeader } from './append.ts'
 import { type AppendResult, rejected } from './append-result.ts'
 
-/** The batches get a new epoch, so their own is not compared with that of the log. */
+/** Disables the leader epoch check, because restored batches are stamped with the current leader epoch. */
 const ANY_EPOCH = { latestEpoch: -1 }
 
 export interface RestoredAppend {
   readonly leaderEpoch: number
-  /** The producers of an archive's batches have ids from a range of their own. */
+  /** The source of the batches. Batches from an archive must use producer ids from the range that is reserved for restores. */
   readonly origin: 'archive' | 'replica'
 }
 
-/** @param sent  is copied */
+/** @param sent  one or more whole batches. The log copies them, so the caller may reuse the buffer */
 export function appendRestored(log: LogState, sent: Buffer, { leaderEpoch, origin }: RestoredAppend): AppendResult {
   if (log.refusal !== undefined) return rejected(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)
   const records = Buffer.from(sent)
@@ -37,7 +38,7 @@ export function appendRestored(log: LogState, sent: Buffer, { leaderEpoch, origi
   return { ok: true, baseOffset, lastOffset: log.logEndOffset - 1, logAppendTimeMs: -1, duplicate: false, sizeBytes: records.length }
 }
 
-/** @throws KafkaError */
+/** Checks a restored batch's checksum, offsets and producer id. @throws KafkaError */
 function checkBatch(
   records: Buffer,
   p: number,

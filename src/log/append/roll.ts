@@ -1,4 +1,4 @@
-// When a segment is closed and the next one begins. Facts: Kafka's LogSegment.shouldRoll; times are those of the records.
+// Decides when to roll a new segment, like Kafka's LogSegment.shouldRoll. A segment's age is measured by record timestamps.
 
 import * as batch from '../../protocol/batch.ts'
 import type { LogConfig } from '../config.ts'
@@ -18,7 +18,7 @@ export function mustRoll(log: LogState, active: Segment, b: Buffer): boolean {
   return !active.canHold(batch.lastOffset(b, 0))
 }
 
-/** The size at which a segment is closed. A single batch may be larger than the limit of a disk budget. */
+/** The size at which a segment rolls: segment.bytes, or less if the node's disk budget caps it. A single batch may exceed that cap. */
 export function segmentBytesOf({ config, shared }: LogState): number {
   return Math.min(config.segmentBytes, shared.segmentLimit.bytes)
 }
@@ -29,8 +29,8 @@ function longestMs({ cleanupPolicy, segmentMs, maxCompactionLagMs }: LogConfig):
 }
 
 /**
- * Closes the active segment and begins the next one.
- * @param first  the first batch of the new segment. When the log begins within this batch, its base offset lies before the log's end
+ * Closes the active segment and starts a new one.
+ * @param first  the new segment's first batch. If an empty follower starts at offset 7 and gets the batch 5-9, the base offset is 5
  */
 export function rollSegment(log: LogState, first?: Buffer): Segment {
   const { segmentJitterMs } = log.config
@@ -43,7 +43,7 @@ export function rollSegment(log: LogState, first?: Buffer): Segment {
   return segment
 }
 
-/** Closes the active segment although no batch waits, so that it can be archived or compacted. Runs alone in the log. */
+/** Rolls the active segment without an append, so that it can be archived or compacted. The caller holds the log's lock. */
 export function closeActive(log: LogState): void {
   rollSegment(log)
   log.checkpoints.flushed(flushedOffset(log))

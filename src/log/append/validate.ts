@@ -4,17 +4,17 @@
 //
 // Changes to the batch:
 // - maxTimestamp becomes the largest timestamp of the records, because some clients send 0, -1 or that of the first record. On a topic with
-//   LogAppendTime it becomes the present time, and the attribute bit is set. There, times beyond 2^53 are replaced too.
+//   LogAppendTime it becomes the current time, and the attribute bit is set. On such a topic, timestamps beyond 2^53 are replaced too.
 // - The records are compressed again when the topic's compression.type demands another codec.
 // - Offset deltas become 0, 1, 2 …
 //
 // We differ from Kafka:
 // - Offset deltas are corrected in uncompressed batches too. Kafka stores those with the client's deltas.
-// - A batch with the timestamp type LogAppendTime is refused on every topic. Kafka 4 accepts it on a CreateTime topic when its
-//   maxTimestamp is in range.
+// - A batch with the timestamp type LogAppendTime is refused on every topic. Kafka 4 accepts it on a CreateTime topic when its maxTimestamp
+//   is in range.
 // - Records that cannot be decompressed are INVALID_RECORD (Kafka: UNKNOWN_SERVER_ERROR).
 // - The size after decompression has a limit. Kafka has none.
-// - An answer lists at most MAX_RECORD_ERRORS records.
+// - A response lists at most MAX_RECORD_ERRORS records.
 // - A batch with a producer id must have a producer epoch.
 
 import * as batch from '../../protocol/batch.ts'
@@ -64,11 +64,11 @@ export interface Validated {
   readonly maxTimestamp: number
   /** Offset delta of the first record with maxTimestamp. */
   readonly offsetDeltaOfMaxTimestamp: number
-  /** For the produce answer: the present time on a topic with LogAppendTime, else -1. */
+  /** For the produce response: the current time on a LogAppendTime topic, otherwise -1. */
   readonly logAppendTimeMs: number
 }
 
-/** Bytes that one request may still decompress to. A few kilobytes can hold 64 MiB, and all clients wait while they are decompressed. */
+/** The remaining limit on decompressed bytes for one request. A few kilobytes can expand to 64 MiB, which blocks the event loop. */
 export interface UnpackBudget {
   leftBytes: number
 }
@@ -88,17 +88,17 @@ export type ValidateConfig = Pick<
 
 const MAX_RECORD_ERRORS = 1000
 /**
- * Limit of a batch after decompression: the largest of 16 MiB, 16 times max.message.bytes and 64 times its compressed size. But never more
- * than 32 MiB or 32 times max.message.bytes, whichever is larger: the whole batch is in memory while it is checked, and all clients wait
- * meanwhile. One JSON document may shrink to a 300th and cannot be split; log lines shrink to a 5th to a 30th, in larger batches. Java's
- * producer splits a batch that is MESSAGE_TOO_LARGE and sends the halves.
+ * These constants limit the decompressed size of a batch, because validation holds it in memory and blocks the event loop:
+ *   min(max(16 MiB, 16 × max.message.bytes, 64 × compressed size), max(32 MiB, 32 × max.message.bytes))
+ * The fixed part allows a single JSON document, which may compress 300:1 and cannot be split. The ratio allows large batches of log lines,
+ * which compress 5:1 to 30:1. After MESSAGE_TOO_LARGE, Java's producer splits the batch and retries.
  */
 const UNPACKED_BYTES = 16 * 1024 * 1024
 const UNPACKED_PER_MESSAGE_BYTE = 16
 const UNPACKED_PER_PACKED_BYTE = 64
 const MAX_UNPACKED_BYTES = 32 * 1024 * 1024
 const MAX_UNPACKED_PER_MESSAGE_BYTE = 32
-/** Each batch adds this many times its compressed size to the budget of its request. */
+/** Each batch raises its request's limit on decompressed bytes by this many times its compressed size. */
 const GRANTED_PER_PACKED_BYTE = 32
 /** A batch that must be compressed again may have at most this many times max.message.bytes uncompressed, because compression is slow. */
 const REPACKED_PER_MESSAGE_BYTE = 16
@@ -150,8 +150,10 @@ function nextBatchSize(records: Buffer | null, p: number): number | Rejected {
 /**
  * Checks a whole batch of format 2 and makes it ready for the log, except for its offsets and leader epoch.
  * @param b  exactly one batch; changed in place where that is enough
- * @param o  now: milliseconds since 1970. origin: a coordinator may write control batches and batches without a sequence, and the counts in
- *   their headers are not checked, as in Kafka. unpacking: once it is used up, compressed batches are MESSAGE_TOO_LARGE
+ * @param o.now  milliseconds since 1970
+ * @param o.origin  a coordinator may write control batches and batches without a sequence, and the counts in their headers are not checked,
+ *   as in Kafka.
+ * @param o.unpacking  the request's decompression budget. Once it is used up, compressed batches get MESSAGE_TOO_LARGE
  * @returns Rejected with INVALID_RECORD | INVALID_TIMESTAMP | CORRUPT_MESSAGE | MESSAGE_TOO_LARGE | UNSUPPORTED_COMPRESSION_TYPE
  */
 export function validateBatch(
@@ -196,7 +198,7 @@ function checkRecords(b: Buffer, body: BatchBody, config: ValidateConfig, now: n
   }
 }
 
-/** Faults are looked for in Kafka's order, so that a batch with several has the same error code. */
+/** Validates the header. The checks run in Kafka's order, so that a batch with several faults gets the same error code as in Kafka. */
 function headerFault(b: Buffer, config: ValidateConfig, origin: 'client' | 'coordinator'): Rejected | undefined {
   if (b.length < BATCH_HEADER_BYTES || batch.batchSize(b, 0) !== b.length) {
     return rejected(CORRUPT_MESSAGE, `The record batch of ${b.length} bytes is incomplete, or its length field is wrong`)
@@ -204,7 +206,7 @@ function headerFault(b: Buffer, config: ValidateConfig, origin: 'client' | 'coor
   const client = origin === 'client'
   const baseOffset = batch.baseOffset(b, 0)
   if (client && baseOffset !== 0) return rejected(INVALID_RECORD, `The base offset of a produced batch must be 0, it is ${baseOffset}`)
-  // Without its marker a transaction would never end.
+  // Transaction markers are exempt from max.message.bytes, because a transaction could never end without its marker.
   if (b.length > config.maxMessageBytes && (client || !batch.isControl(b, 0))) return tooLarge(b.length, config)
   if (!batch.crcIsValid(b, 0)) {
     return rejected(CORRUPT_MESSAGE, `The batch is corrupt: stored checksum ${batch.crc(b, 0)}, computed ${batch.computeCrc(b, 0)}`)
@@ -258,7 +260,7 @@ function unpack(b: Buffer, config: ValidateConfig, budget: UnpackBudget | undefi
   if (budget.leftBytes <= 0)
     return rejected(MESSAGE_TOO_LARGE, 'Earlier batches used up the decompression limit: send fewer batches per request')
   const body = opened(b, maxBytes)
-  // For a damaged batch the size is unknown, so the limit is counted.
+  // If decompression failed, the real size is unknown, so the budget is charged the maximum.
   budget.leftBytes -= 'ok' in body ? maxBytes : body.end - body.start
   return body
 }
@@ -286,7 +288,7 @@ interface Walked {
   readonly ok: true
   readonly maxTimestamp: number
   readonly indexOfMaxTimestamp: number
-  /** Offset deltas are 0, 1, 2 …, and all timestamp deltas can stay. Otherwise the records are written anew. */
+  /** True if the offset deltas are 0, 1, 2 … and no timestamp delta must be replaced. If false, the batch is rebuilt. */
   readonly consecutive: boolean
 }
 
@@ -318,7 +320,7 @@ function walk(b: Buffer, body: BatchBody, config: ValidateConfig, now: number): 
       if (keyNeeded && record.keySize < 0) {
         note(errors, record.index, 'A record of a compacted topic needs a key')
       } else if ((timestamp < oldest || timestamp > newest) && timestamp !== -1) {
-        // With LogAppendTime any time is taken. A delta beyond 2^53 is dropped when the records are written anew.
+        // LogAppendTime accepts any timestamp. This one is beyond 2^53, so force a rebuild of the batch, which drops it.
         if (isStamped) consecutive = false
         else {
           badTimestamps = true
@@ -358,7 +360,7 @@ function rejectedRecords(errors: readonly RecordError[], badTimestamps: boolean)
   return { ok: false, errorCode: badTimestamps ? INVALID_TIMESTAMP : INVALID_RECORD, errorMessage, recordErrors: errors }
 }
 
-/** The codec in which the topic stores the batch. Control batches are stored as they come. */
+/** The codec in which the topic stores the batch. Uncompressed control batches stay uncompressed. */
 function targetCodec(config: ValidateConfig, source: Codec, b: Buffer): Codec {
   if (config.compressionType === 'producer' || (source === CODEC_NONE && batch.isControl(b, 0))) return source
   return CODECS[config.compressionType]
@@ -396,7 +398,7 @@ function tooMuchToRepack(bodyBytes: number, config: ValidateConfig): Rejected {
   )
 }
 
-/** Turns damaged records, or a codec that this platform lacks, into an answer. Any other error is a bug and is thrown. */
+/** Turns damaged records, or a codec that this platform lacks, into a rejection. Any other error is a bug and is thrown. */
 function rejectedBy(error: unknown): Rejected {
   if (error instanceof ProtocolError) return rejected(INVALID_RECORD, `The records are damaged: ${error.message}`)
   if (error instanceof KafkaError) return rejected(error.code, error.message)

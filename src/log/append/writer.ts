@@ -15,8 +15,8 @@ import type { LogState } from '../state/state.ts'
 import { discardUnwritten } from './full-disk.ts'
 
 /**
- * Upper limit of written and unflushed bytes while only flushed records are acknowledged: recovery takes damage further from the end for
- * corruption. A larger batch is written alone.
+ * Maximum of unflushed bytes in a log with flush.messages = 1. Recovery relies on it: damage further from the end cannot be a torn write. A
+ * single batch above this size is written only when everything before it is flushed.
  */
 export const UNFLUSHED_WINDOW_BYTES = 8 * 1024 * 1024
 /**
@@ -24,12 +24,12 @@ export const UNFLUSHED_WINDOW_BYTES = 8 * 1024 * 1024
  * the hot tail would otherwise hold the whole request that it came with.
  */
 const SMALL_CHUNK_BYTES = 4096
-/** Up to this number of chunks, the disk interface joins them more cheaply. */
+/** Above this count, small chunks are always concatenated before the write. For fewer chunks, the I/O layer does it more cheaply. */
 const MANY_CHUNKS = 256
 /** Unflushed bytes after which any log is flushed, to bound recovery and the loss in a power cut. */
 const BACKGROUND_FLUSH_BYTES = 64 * 1024 * 1024
 
-/** Queues whole batches for this turn's write. They follow on those queued before, and end where the segment does. */
+/** Queues batches that were just appended to `segment`, and schedules a write unless one is in progress. */
 export function write(log: LogState, segment: Segment, chunk: Buffer, bufferRef: BufferRef | undefined, baseOffset: number): void {
   const { writer } = log
   enqueue(writer, segment, chunk, bufferRef, baseOffset)
@@ -40,7 +40,7 @@ export function write(log: LogState, segment: Segment, chunk: Buffer, bufferRef:
 
 /**
  * Flushes up to `goal`; default: everything appended so far.
- * @returns settles when that is on disk; rejects when the log fails or gives the records up first
+ * @returns resolves when the records are flushed; rejects if the log fails or discards them first
  */
 export function flush(log: LogState, goal?: number): Promise<void> {
   const { writer } = log
@@ -126,10 +126,7 @@ async function openFile(log: LogState, { segment }: WriteGroup): Promise<void> {
   }
 }
 
-/**
- * Makes the name of a new file durable, the first time those of the folders above it too. The file's bytes count as flushed only after
- * that.
- */
+/** Syncs the directory entry of a new segment file. The file's records do not count as flushed until that is done. */
 function syncNewFile(log: LogState, segment: Segment): void {
   const { writer, directory } = log
   const isFirst = !log.isCreated
@@ -152,7 +149,7 @@ function syncNewFile(log: LogState, segment: Segment): void {
   writer.unsynced.push({ segment, directorySync })
 }
 
-/** @param cut  settles when the file is cut back to its written batches */
+/** Drops all queued writes, because the disk is full. @param truncated  resolves when the partial write has been removed from the file */
 function diskIsFull(log: LogState, error: EnvError, truncated: Promise<void>): void {
   const { writer } = log
   writer.queue = []
@@ -171,7 +168,7 @@ function diskIsFull(log: LogState, error: EnvError, truncated: Promise<void>): v
   wakeReached(writer)
 }
 
-/** Durably: bytes that a failed write left behind must not come back. */
+/** Removes the partial bytes of a failed write. The flush keeps them from reappearing after a crash. */
 function removePartialWrite(segment: Segment): Promise<void> {
   return segment.use(async file => {
     await file.truncate(segment.writtenBytes)
@@ -187,7 +184,7 @@ function fail(log: LogState, error: Error): void {
 
 // ------------------------------------------------------------------------------------------------------------------------------ flush
 
-/** Begins a flush if one is due. To be called when flush.messages or flush.ms has changed. */
+/** Starts a flush if one is due, or else the flush.ms timer. Also call it when flush.messages or flush.ms has changed. */
 export function maybeFlush(log: LogState): void {
   const { writer } = log
   if (writer.isFlushing || writer.stopped !== undefined || writer.flushedOffset >= writer.writtenOffset) return

@@ -1,4 +1,4 @@
-// The facts about a batch that the rules for producers need: a data batch with sequences, or the marker that ends a transaction.
+// Reads the fields of a batch that the producer state needs, from a data batch or from a transaction marker.
 
 import * as batch from '../../protocol/batch.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
@@ -11,7 +11,7 @@ export interface DataBatch {
   readonly type: 'data'
   readonly producerId: number
   readonly producerEpoch: number
-  /** -1, like lastSequence, when a coordinator wrote the batch. */
+  /** Sequence of the first record. It is -1, as is `lastSequence`, if a coordinator wrote the batch. */
   readonly firstSequence: number
   readonly lastSequence: number
   readonly baseOffset: number
@@ -35,8 +35,8 @@ export interface MarkerBatch {
 const MAX_MARKER_BYTES = 64 * 1024
 
 /**
- * Reads the batch at `p`. undefined when the rules do not concern it: it has no producer id, or is a control batch that is empty or no
- * transaction marker.
+ * Reads the producer fields of the batch at position `p`.
+ * @returns undefined for a batch without a producer id, and for a control batch that holds no transaction marker
  * @throws ProtocolError when a control batch cannot be read
  */
 export function readProducerBatch(b: Buffer, p: number): ProducerBatch | undefined {
@@ -57,7 +57,7 @@ export function readProducerBatch(b: Buffer, p: number): ProducerBatch | undefin
   }
 }
 
-/** Key: version i16, type i16. Value: version i16, coordinator epoch i32. Later versions only add to them. */
+/** A marker's key is version i16, type i16. Its value is version i16, coordinator epoch i32. Later versions only add fields. */
 function readMarker(b: Buffer, p: number, producerId: number): MarkerBatch | undefined {
   const count = batch.recordCount(b, p)
   if (count === 0) return undefined

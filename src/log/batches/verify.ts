@@ -1,14 +1,14 @@
-// Disks can damage bytes. So the checksum of each batch is checked before it is returned or appended, and so are the fields outside the
-// checksum.
+// Verifies batches that were read from disk or fetched from the leader. The checksum does not cover the base offset and the leader epoch,
+// so these two are compared with the log's state.
 
 import * as batch from '../../protocol/batch.ts'
 import { CORRUPT_MESSAGE, FENCED_LEADER_EPOCH, KafkaError, OFFSET_OUT_OF_RANGE, ProtocolError } from '../../protocol/errors.ts'
 import { type ProducerBatch, readProducerBatch } from './producer-batch.ts'
 import { DamagedLogError, headerFault, type LogSlice } from './walk.ts'
 
-/** Facts about the log against which its batches are checked. */
+/** The parts of the log's state that stored batches are checked against. */
 interface StoredLog {
-  /** Offsets may be missing between batches. */
+  /** True if compaction may have left offset gaps between batches. */
   readonly hasGaps: boolean
   readonly logEndOffset: number
   readonly epochs: { epochAt(offset: number): number }
@@ -17,7 +17,7 @@ interface StoredLog {
 /**
  * Returns the valid batches at the beginning of a slice that was read for `offset`.
  * @param slice  whole batches with valid headers
- * @throws DamagedLogError when there is none
+ * @throws DamagedLogError if the first batch is damaged
  */
 export function validPrefix(slice: LogSlice, offset: number, log: StoredLog): LogSlice {
   let nextOffset = offset
@@ -45,7 +45,7 @@ function faultOf(b: Buffer, p: number, offset: number, log: StoredLog): string |
   if (lastOffset < offset || (baseOffset > offset && !log.hasGaps))
     return `expected the batch with offset ${offset}, found base offset ${baseOffset}`
   const epoch = batch.leaderEpoch(b, p)
-  // A batch after the end was cut off meanwhile.
+  // If the log was truncated during the read, the batch may be past the log end offset. Its epoch cannot be checked then.
   const expected = lastOffset < log.logEndOffset ? log.epochs.epochAt(lastOffset) : -1
   if (expected >= 0 && epoch !== expected) return `the batch at offset ${baseOffset} has leader epoch ${epoch}, expected ${expected}`
   return undefined
@@ -57,8 +57,9 @@ interface ReceivingLog {
 }
 
 /**
- * Checks the batch at `p` that a leader sent, and that it follows on the log. An empty log may begin within its first batch.
- * @throws KafkaError CORRUPT_MESSAGE | OFFSET_OUT_OF_RANGE | FENCED_LEADER_EPOCH (the log ends with an epoch that the leader began later)
+ * Checks that the leader's batch at `p` is intact, and does not start below the log end offset. An empty log also accepts a batch that
+ * contains its log end offset.
+ * @throws KafkaError CORRUPT_MESSAGE | OFFSET_OUT_OF_RANGE | FENCED_LEADER_EPOCH (the log already has a later epoch than the batch)
  */
 export function checkFetchedBatch(records: Buffer, p: number, log: ReceivingLog, isEmpty: boolean): ProducerBatch | undefined {
   const fault = fetchedBatchFault(records, p)

@@ -9,42 +9,42 @@ import type { BufferRef, Releasable } from '../../util/buffer-pool.ts'
 export interface ReadBounds {
   readonly offset: number
   readonly maxBytes: number
-  /** Exclusive: only batches that end before it are returned. */
+  /** Only batches whose last offset is below this offset are returned. */
   readonly endOffset: number
   /** The first batch is returned even if it is larger than maxBytes. */
   readonly minOneBatch: boolean
   /** Whether offsets may be missing between batches; undefined: unknown. */
   readonly hasGaps?: boolean
   /**
-   * For followers: batches without records, which compaction leaves, are returned too. For consumers they are skipped when other batches
-   * follow, because kafkajs does not skip them and would fetch the same offset for ever.
+   * Set for followers, which also need the empty batches that compaction leaves. For consumers, empty batches are skipped if other batches
+   * follow, because kafkajs would fetch the same offset for ever.
    */
   readonly withEmpty?: boolean
-  /** Memory for bytes that are read from a file. Default: new memory for each read. */
+  /** The buffer pool for file reads. By default each read allocates a new buffer. */
   readonly memory?: { take(bytes: number): BufferRef | undefined } | undefined
 }
 
-/** Whole batches, one after another over the chunks. */
+/** The result of a read: consecutive whole batches, in one or more buffers. */
 export interface LogSlice {
   readonly chunks: Buffer[]
   readonly sizeBytes: number
-  /** The offset after the last batch; the requested one when there is no batch. */
+  /** The offset after the last batch. If the slice is empty, the requested offset. */
   readonly nextOffset: number
   /**
-   * References to the memory of the chunks. The reader releases them when it no longer uses the chunks; if it never does, the memory is
-   * collected as garbage.
+   * References to the pooled buffers that hold the chunks. The reader releases them when it is done with the chunks. A buffer that is never
+   * released is garbage-collected instead of reused.
    */
   readonly bufferRefs?: readonly Releasable[] | undefined
-  /** The reader is a follower (`withEmpty`). */
+  /** True if the slice was read for a follower, not for a consumer. */
   readonly isForFollower?: boolean | undefined
 }
 
-/** Stored bytes are not what was written. */
+/** The bytes in a segment file differ from those that were written. */
 export class DamagedLogError extends Error {
   override readonly name = 'DamagedLogError'
 }
 
-/** The fault of the batch header at `p`; undefined when it is valid. BATCH_HEADER_BYTES must be there. */
+/** Describes what is wrong with the batch header at `p`; undefined if it is valid. The buffer must hold the whole header. */
 export function headerFault(b: Buffer, p: number): string | undefined {
   const size = batch.batchSize(b, p)
   if (size < BATCH_HEADER_BYTES) return `a batch with an invalid size of ${size} bytes`
@@ -62,8 +62,9 @@ export interface BatchSpan {
 }
 
 /**
- * Finds the whole batches in `chunk` from the first that reaches `offset`, within the bounds: they lie between `start` and `end`. An
- * incomplete batch at the end is left out. If the first one is incomplete, start = end = its position, which may lie after the chunk.
+ * Finds the byte range of the whole batches in `chunk` that fit the bounds, starting with the batch that holds `o.offset`. An incomplete
+ * last batch is left out. If no batch fits, the range is empty, and `start` is the position to continue from. That position may be past the
+ * end of the chunk.
  * @throws DamagedLogError
  */
 export function findWholeBatches(chunk: Buffer, o: ReadBounds): BatchSpan {
@@ -93,12 +94,12 @@ function check(b: Buffer, p: number): void {
 }
 
 const CHUNK_BYTES = 256 * 1024
-/** No batch is larger, because a request has 100 MiB at most by default. A larger size in a header is damage and not read into memory. */
+/** A header that declares a larger batch is treated as damaged. By default, a whole request is at most 100 MiB. */
 const MAX_BATCH_BYTES = 512 * 1024 * 1024
 
 export interface FileRange {
   readonly from: number
-  /** Exclusive; at most the file's size. */
+  /** End position in bytes, exclusive. At most the file's size. */
   readonly to: number
   /** true: the visitor gets whole batches. false: at least their headers. */
   readonly whole: boolean
@@ -106,7 +107,7 @@ export interface FileRange {
 
 /**
  * Visits the batches of a file in order, until the visitor returns false, a header is invalid, or the range ends inside a batch.
- * @returns where the walk stopped, and the fault there; undefined at the end of the range, or when the visitor returned false
+ * @returns the position where the walk stopped. `fault` is set only if it stopped at an invalid or incomplete batch
  */
 export async function walkFile(
   file: DiskFile,

@@ -15,20 +15,19 @@ import type { KeyMap } from './key-map.ts'
 
 export interface CleaningRule {
   readonly map: KeyMap
-  /** Milliseconds since 1970. */
+  /** The time of this cleaning, in milliseconds since 1970. */
   readonly now: number
   readonly deleteRetentionMs: number
 }
 
 /** Limit for the decompressed size of a stored batch. A smaller limit applied when it was appended. */
 const MAX_UNPACKED_BYTES = 1024 * 1024 * 1024
-/** The most bytes by which encoding a record again can lengthen it: the shortest timestamp delta and length are replaced by the longest. */
+/** Maximum growth of a record when it is re-encoded: the varints for its length and timestamp delta may get longer. */
 const GROWTH_BYTES = 16
 
 /**
- * Adds the batch's keys to the map.
- * @param o  fromOffset: records below it are not new. isAborted: the records do not count
- * @returns false if the map is full; it then covers the records before this one
+ * Adds the batch's keys and their offsets to the map. Skips aborted batches, and records below `fromOffset`, which are already clean.
+ * @returns false if the map is full. `map.latestOffset` then tells how far it got
  * @throws ProtocolError
  */
 export function noteKeys(
@@ -55,8 +54,9 @@ export function noteKeys(
 }
 
 /**
- * @param mayBeEmpty  the batch must stay even without records, because of its offsets or its producer
- * @returns the new form of the batch; undefined if it does not change; 'drop' if nothing of it stays
+ * Removes superseded records and expired tombstones from the batch at `p`.
+ * @param mayBeEmpty  keep the batch's header even if no record remains, to preserve its offsets, epoch or producer sequence
+ * @returns the rewritten batch; undefined if it is unchanged; 'drop' if the whole batch is removed
  * @throws ProtocolError
  */
 export function cleanBatch(b: Buffer, p: number, rule: CleaningRule, mayBeEmpty: boolean): Buffer | 'drop' | undefined {
@@ -77,7 +77,10 @@ export function withoutRecords(b: Buffer, p: number, mayBeEmpty: boolean): Buffe
   return batch.recordCount(b, p) === 0 ? undefined : emptied(b, p)
 }
 
-/** For a marker whose transaction has no batches left. The first cleaning sets its delete horizon. @returns as cleanBatch */
+/**
+ * Expires a marker whose transaction has no batches left. The first cleaning sets its delete horizon, and a cleaning after that time drops
+ * the marker. The result has the same meaning as that of `cleanBatch`.
+ */
 export function expireMarker(b: Buffer, p: number, rule: CleaningRule): Buffer | 'drop' | undefined {
   if (hasHorizon(b, p)) return rule.now < batch.baseTimestamp(b, p) ? undefined : 'drop'
   const body = open(b, p, rule.map)
@@ -85,7 +88,7 @@ export function expireMarker(b: Buffer, p: number, rule: CleaningRule): Buffer |
   return rebuilt(b, p, body, all, rule.now + rule.deleteRetentionMs)
 }
 
-/** `ranges` contains the first byte and the end (exclusive) of each record that stays. Neighbouring records are one range. */
+/** The records of a batch that compaction keeps. `ranges` holds pairs of byte positions [start, end); adjacent records share a pair. */
 interface Survivors {
   readonly ranges: number[]
   readonly count: number
@@ -151,7 +154,7 @@ function copied({ bytes }: BatchBody, { ranges }: Survivors): Buffer {
   return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
 }
 
-/** The records that stay, with timestamps relative to the horizon. */
+/** Re-encodes the kept records with timestamp deltas relative to the delete horizon, which becomes the batch's base timestamp. */
 function retimed(b: Buffer, p: number, body: BatchBody, { ranges, count }: Survivors, horizon: number): Buffer {
   const { bytes } = body
   const shift = batch.baseTimestamp(b, p) - horizon
@@ -191,7 +194,7 @@ function retimed(b: Buffer, p: number, body: BatchBody, { ranges, count }: Survi
   return out.subarray(0, at)
 }
 
-/** Only the header of the batch, with the same offsets, producer and time. */
+/** Returns an empty batch: a copy of the header with the same offsets, producer fields and max timestamp. */
 function emptied(b: Buffer, p: number): Buffer {
   const out = Buffer.from(b.subarray(p, p + BATCH_HEADER_BYTES))
   batch.setLength(out, 0, BATCH_HEADER_BYTES - LOG_OVERHEAD)

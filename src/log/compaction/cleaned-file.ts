@@ -1,4 +1,4 @@
-// The file to which compaction writes the remaining records of some segments, and the new segment.
+// The `.cleaned` file to which compaction writes the records that it keeps. It becomes the segment that replaces the old ones.
 
 import { type Disk, type DiskFile, EnvError } from '../../env/env.ts'
 import { flushFile } from '../../env/files.ts'
@@ -19,10 +19,10 @@ export class CleanedFile {
   #chunkBytes = 0
   #writtenBytes = 0
   #unflushedBytes = 0
-  /** Consecutive unchanged batches in the scanned memory; written as one chunk. */
+  /** The current run of adjacent unchanged batches in the read buffer. They are written as one chunk. */
   #run: { readonly bytes: Buffer; readonly start: number; end: number } | undefined
 
-  /** @throws EnvError */
+  /** Creates the `.cleaned` file, and replaces any leftover of the same name. @throws EnvError */
   static async create(directory: LogDirectory, baseOffset: number): Promise<CleanedFile> {
     const path = `${directory.path}/${cleanedFileName(baseOffset)}`
     await directory.disk.remove(path)
@@ -67,7 +67,7 @@ export class CleanedFile {
     return bytes
   }
 
-  /** Writes and flushes the rest. The name of the file is not durable yet. */
+  /** Writes the remaining batches, then flushes and closes the file. Its directory entry is not synced yet. */
   async finish(): Promise<Segment> {
     await this.write()
     await this.#flush()

@@ -1,8 +1,8 @@
-// Follows the transactions of a log while compaction reads its batches in order. Facts: Kafka's CleanedTransactionMetadata.
+// Follows the transactions of a log while compaction reads its batches in order. Modelled on Kafka's CleanedTransactionMetadata.
 // - The records of aborted transactions are removed, and do not count as the newest of their keys.
 // - A marker stays as long as a batch of its transaction is in the log, and then until its delete horizon, like a tombstone: a consumer may
 //   have read the records and not the marker yet.
-// - The aborted transaction leaves the index together with its marker (../segments/aborted-index.ts).
+// - An aborted transaction is removed from the transaction index together with its marker (../segments/aborted-index.ts).
 
 import * as batch from '../../protocol/batch.ts'
 import { readProducerBatch } from '../batches/producer-batch.ts'
@@ -13,10 +13,10 @@ import { type CleaningRule, expireMarker, withoutRecords } from './clean-batch.t
 export class AbortedRanges {
   readonly #aborted: readonly AbortedTransaction[]
   #next = 0
-  /** The last one that has begun, by producer. */
+  /** For each producer id, the latest aborted transaction that starts at or before the current batch. */
   readonly #begun = new Map<number, AbortedTransaction>()
 
-  /** @param aborted  in the order in which they begin */
+  /** @param aborted  the aborted transactions, ordered by first offset */
   constructor(aborted: readonly AbortedTransaction[]) {
     this.#aborted = aborted
   }
@@ -35,7 +35,7 @@ export class AbortedRanges {
 
 export class CleanedTransactions {
   readonly #aborted: AbortedRanges
-  /** Producers with a batch since their last marker. */
+  /** Ids of the producers for which the scan has seen a data batch since their last marker. Their next marker must be kept. */
   readonly #withBatches = new Set<number>()
 
   constructor(aborted: readonly AbortedTransaction[]) {
@@ -43,8 +43,9 @@ export class CleanedTransactions {
   }
 
   /**
-   * @param mayBeEmpty  the batch must stay, even without records
-   * @returns as cleanBatch; 'records' when the rules for transactions leave the batch as it is, and its records are to be cleaned
+   * Removes aborted records, and expires markers that are no longer needed.
+   * @param mayBeEmpty  keep the batch's header even if no record remains
+   * @returns 'records' if the caller must still compact the batch by key; otherwise the same values as `cleanBatch`
    */
   clean(b: Buffer, p: number, rule: CleaningRule, mayBeEmpty: boolean): Buffer | 'drop' | 'records' | undefined {
     if (!batch.isTransactional(b, p)) return 'records'

@@ -29,8 +29,10 @@ export interface Dirtiness {
 }
 
 /**
- * @param segments  all but the active one, oldest first
- * @param o  boundOffset: no segment that reaches beyond it is cleaned. now: milliseconds since 1970
+ * Measures the dirty part of the log.
+ * @param segments  all but the active segment, oldest first
+ * @param o.boundOffset  only segments that end at or below this offset may be cleaned
+ * @param o.now  milliseconds since 1970
  */
 export function dirtinessOf(
   segments: readonly SealedSegment[],

@@ -14,7 +14,7 @@ const TWO_TO_32 = 0x1_0000_0000
 const SECRET_BYTES = 16
 
 export class KeyMap {
-  /** The map covers all records up to this offset (inclusive), from where it was begun; -1 if it covers none. */
+  /** The offset of the last record that the map covers, inclusive; -1 if it covers none. */
   latestOffset = -1
   /** Decompressed bytes of the records that were looked up or put. Scans use it to measure their work. */
   examinedBytes = 0

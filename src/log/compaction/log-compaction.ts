@@ -3,9 +3,11 @@
 // 2. The segments are rewritten, from the oldest on, without the records for which the map has a newer one.
 // Groups of segments are replaced one by one and in order. After a crash some segments are clean, and every key still has its value.
 //
+// Example: offsets 0 to 4 have the keys A, B, A, C, B. Pass 1 builds the map A: 2, B: 4, C: 3. Pass 2 removes offsets 0 and 1.
+//
 // We differ from Kafka in two ways:
-// - The last batch of each new segment stays, if need be without records (Kafka: the last one of each cleaning). So each segment still ends
-//   where the next one begins, and a missing file is noticed when the log is opened.
+// - The last batch of each new segment stays, even if it is empty (Kafka: the last one of each cleaning). So each segment still ends where
+//   the next one begins, and a missing file is noticed when the log is opened.
 // - The first batch of each leader epoch stays. Followers learn from it where the epoch began; later, as leaders, they tell others where
 //   two logs diverge.
 
@@ -37,12 +39,12 @@ export interface CleaningLimits {
   readonly mapLoadFactor: number
   /** Limit for reads and writes together; Number.MAX_SAFE_INTEGER: no limit. */
   readonly maxBytesPerSecond: number
-  /** Free disk space that a cleaning does not use. */
+  /** Bytes that must stay free on the disk while the cleaner writes its new file. */
   readonly leaveFreeBytes: number
 }
 
 export interface Cleaned {
-  /** interrupted: the log was cut or closed meanwhile · no space: the disk has too little space for the new file */
+  /** 'interrupted' if the log was truncated or closed during the cleaning; 'no space' if the new file does not fit on the disk. */
   readonly outcome: 'done' | 'interrupted' | 'no space'
   readonly bytesBefore: number
   readonly bytesAfter: number
@@ -51,8 +53,9 @@ export interface Cleaned {
 
 const MAX_OFFSETS = 0x7fffffff
 /**
- * Least time between two writes of all the log's entries in the index. They hold until the next file is replaced, and a crash without them
- * makes the next start read the whole log. With large segments, whose cleaning takes seconds, they are almost always there.
+ * Minimum interval between rewrites of the log's entries in the index database during a cleaning. Each file swap invalidates the entries,
+ * and a crash before the next rewrite makes recovery scan the whole log. Large segments take seconds to clean, so their entries are
+ * rewritten after every swap.
  */
 const CATALOG_REFRESH_MS = 1000
 const SECRET_BYTES = 16
@@ -66,12 +69,12 @@ export class LogCompaction {
     this.#log = log
   }
 
-  /** How often a cleaning has replaced segments since the log was opened. */
+  /** Number of times that compaction has replaced segments since the log was opened. */
   get replacedCount(): number {
     return this.#log.reads.replacedCount
   }
 
-  /** How much of the part that may be cleaned now is dirty. */
+  /** Measures the dirty bytes and the dirty ratio of the segments that may be cleaned now. */
   dirtiness(highWatermark: number): Dirtiness {
     const log = this.#log
     const { checkpoints, shared } = log
@@ -83,15 +86,15 @@ export class LogCompaction {
     })
   }
 
-  /** Interrupts the cleaning under way. Settles when it has ended; no other begins. */
+  /** Stops compaction of this log permanently. Resolves when the running cleaning, if any, has ended. */
   async stop(): Promise<void> {
     this.#stopping = true
     await this.#running?.catch(() => {})
   }
 
   /**
-   * Cleans the log as far as it may be cleaned now.
-   * @throws UnreadableError, DamagedLogError (the log has noted it), EnvError when a write or flush failed
+   * Runs one cleaning over the segments that are eligible now.
+   * @throws UnreadableError, DamagedLogError (the log then refuses appends), EnvError when a write or flush failed
    */
   async clean(limits: CleaningLimits): Promise<Cleaned> {
     if (this.#stopping || isStopped(this.#log)) return { outcome: 'interrupted', bytesBefore: 0, bytesAfter: 0, keyCount: 0 }
@@ -163,7 +166,7 @@ export class LogCompaction {
     return new KeyMap({ bytes, loadFactor, secret: this.#log.shared.env.random.bytes(SECRET_BYTES) })
   }
 
-  /** @returns false if the map had no space for all of the dirty part */
+  /** Pass 1: puts the keys of the dirty part into the map. @returns false if the map filled up before the end */
   async #fill(
     map: KeyMap,
     segments: readonly Segment[],
@@ -210,7 +213,7 @@ export class LogCompaction {
     }
   }
 
-  /** @returns false when the log has changed since the cleaning began */
+  /** Replaces the segments in `group` with the cleaned segment. @returns false if the log has changed meanwhile, or the disk is full */
   #swap(
     group: readonly Segment[],
     cleaned: Segment,
@@ -235,7 +238,7 @@ export class LogCompaction {
       await completeSwap(directory.disk, directory.path, { baseOffset, endOffset, others })
       log.segments = log.segments.flatMap(segment => (segment === group[0] ? [cleaned] : group.includes(segment) ? [] : [segment]))
       forgetCursors(log)
-      // It may hold records of aborted transactions that have left the index.
+      // The in-memory cache may still hold aborted records whose entries were just removed from the transaction index.
       log.hotTail.dropBelow(endOffset)
       replaced()
       return true
@@ -243,7 +246,7 @@ export class LogCompaction {
   }
 
   /**
-   * Makes the catalog's entries for the old files invalid, so that they are not taken for those of the new file.
+   * Invalidates the index entries of the old files, so that they are never applied to the new file.
    * @returns false when the disk is full
    */
   async #prepare(group: readonly Segment[], comparedTo: number): Promise<boolean> {
@@ -259,11 +262,11 @@ export class LogCompaction {
   }
 }
 
-/** Batches that are kept even without records. */
+/** Identifies the batches whose headers compaction keeps even if all their records are removed. */
 interface KeptBatches {
-  /** Last offset of each producer's newest batch, by producer id: the batch says which sequence comes next. */
+  /** Last offset of each producer's newest batch, by producer id. That batch is kept to preserve the producer's sequence. */
   readonly last: ReadonlyMap<number, number>
-  /** Leader epoch of the previous batch: the first batch of an epoch says where the epoch begins. */
+  /** Leader epoch of the previous batch. The first batch of each epoch is kept to preserve the epoch's start offset. */
   leaderEpoch: number
 }
 
@@ -274,7 +277,7 @@ function mustKeep(b: Buffer, p: number, kept: KeptBatches): boolean {
   return isFirst || kept.last.get(batch.producerId(b, p)) === batch.lastOffset(b, p)
 }
 
-/** Only committed batches count, because a later one may be truncated. */
+/** Finds the last offset of each producer's newest batch below the high watermark. Later batches may still be truncated. */
 function lastBatches(producers: ProducerState, highWatermark: number): ReadonlyMap<number, number> {
   const last = new Map<number, number>()
   for (const { producerId, batches } of producers.producers.values()) {

@@ -1,5 +1,5 @@
-// Reads a segment in slices, with a turn of the event loop after each, so that a large segment does not block clients.
-// Unlike recovery, this runs while clients are served. So it always reads into the same buffer.
+// Reads a segment for compaction. It yields to the event loop after each slice, so that a large segment does not block clients, and it
+// reuses one read buffer.
 
 import { type Clock, EnvError, sleep } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
@@ -9,11 +9,11 @@ import { DamagedLogError, headerFault } from '../batches/walk.ts'
 import type { Segment } from '../segments/segment.ts'
 
 const CHUNK_BYTES = 128 * 1024
-/** Number of decompressed bytes that are processed in one turn, which takes about a millisecond. A larger batch has a turn of its own. */
+/** The scan yields to the event loop after this many decompressed bytes, about a millisecond of work. It never yields within a batch. */
 const SLICE_BYTES = 256 * 1024
-/** A larger buffer is not kept. */
+/** If a large batch grows the read buffer beyond this size, the buffer is freed after use. */
 const KEPT_BYTES = 2 * 1024 * 1024
-/** No valid batch is larger. */
+/** A header that declares a larger batch is treated as damaged. */
 const MAX_BATCH_BYTES = 512 * 1024 * 1024
 const MAX_PAUSE_MS = 100
 
@@ -22,7 +22,7 @@ export class Interrupted extends Error {
   override readonly name = 'Interrupted'
 }
 
-/** A segment cannot be read although nothing has removed it. */
+/** Reading a segment failed with an I/O error other than a missing file. */
 export class UnreadableError extends Error {
   override readonly name = 'UnreadableError'
 }

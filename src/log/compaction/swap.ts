@@ -21,14 +21,14 @@ export function swapFileName(baseOffset: number, endOffset: number): string {
   return `${digits(baseOffset)}-${digits(endOffset)}.swap`
 }
 
-/** Step 2: the new file counts from now on. Durable when it settles; until then a crash may undo it. */
+/** Step 2, the commit point: renames `.cleaned` to `.swap`. Once this resolves, recovery completes the swap after a crash. */
 export async function commitSwap(disk: Disk, directory: string, range: { baseOffset: number; endOffset: number }): Promise<void> {
   const { baseOffset, endOffset } = range
   await disk.rename(`${directory}/${cleanedFileName(baseOffset)}`, `${directory}/${swapFileName(baseOffset, endOffset)}`)
   await disk.syncDirectory(directory)
 }
 
-/** Steps 3 and 4. @param others  names of the old files except for the first */
+/** Steps 3 and 4: deletes the old files, and renames `.swap` to `.log`. @param others  names of the old files except for the first */
 export async function completeSwap(
   disk: Disk,
   directory: string,
@@ -42,8 +42,8 @@ export async function completeSwap(
 
 /**
  * Finishes a replacement that a crash interrupted.
- * @param names  of the files in the log's folder
- * @returns their names afterwards
+ * @param names  the files in the log's folder
+ * @returns the file names after the swaps
  */
 export async function finishSwaps(disk: Disk, directory: string, names: readonly string[]): Promise<readonly string[]> {
   let left = names.filter(name => !/^\d{20}\.cleaned$/.test(name))

@@ -1,6 +1,8 @@
-// Recovery checkpoints of one log. A checkpoint says: up to this offset everything is flushed, and the index and the producer state are in
-// the catalog. After a crash only the records after it are read again. The state is captured at the log's end and stored once that end is
-// flushed.
+// The recovery checkpoints of one log. After a crash, recovery scans only the records after the last checkpoint. Checkpoints are stored in
+// the log's catalog, its part of the index database, together with the index entries and a producer snapshot.
+//
+// A checkpoint is made in two steps. Example: at log end offset 100, `capture` takes a producer snapshot in memory, while the flushed
+// offset is still 90. Appends continue. Once the flushed offset reaches 100, `flushed` writes the checkpoint for offset 100.
 
 import type { KvOperation, Logger } from '../../env/env.ts'
 import { type Catalog, type Checkpoint, isIgnorableIndexError, type StoredProducerState } from '../segments/catalog.ts'
@@ -8,31 +10,31 @@ import type { Edition } from '../segments/edition.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { LogDirectory } from './log-directory.ts'
 
-/** The content of a log's catalog when the log was opened. */
+/** The values that recovery loaded from the index database when it opened the log. */
 export interface FoundCatalog {
   readonly checkpoint: Checkpoint | undefined
   /** The log is compacted up to this offset. */
   readonly cleanedTo: number
-  /** Compaction removed records in favour of newer ones below this offset. */
+  /** Compaction has removed old records because their keys have newer records below this offset. */
   readonly comparedTo: number
 }
 
-/** The content of a log's files when the log was opened. */
+/** The segments that recovery found on disk when it opened the log. */
 export interface FoundFiles {
   readonly segments: Segment[]
   readonly endOffset: number
-  /** Entries of the catalog that do not match the files. */
+  /** Entries of the index database that no longer match the files, and must be deleted. */
   readonly stale: { readonly segmentBases: readonly number[]; readonly producerStates: readonly number[] }
 }
 
-/** Bytes after the checkpoints of all logs of a node together, roughly. Recovery may have to read them. */
+/** Target for the bytes that recovery must scan after a crash, summed over all logs of the node. */
 const NODE_BYTES = 64 * 1024 * 1024
 const MIN_BYTES = 1024 * 1024
 const MAX_BYTES = 32 * 1024 * 1024
 /** Between two checkpoints the log grows by at least this many times the size of the producer state. */
 const PRODUCER_STATE_FACTOR = 20
 
-/** Divides NODE_BYTES among the logs that are written to. */
+/** Sets the number of bytes between a log's checkpoints, by dividing NODE_BYTES among the logs that are being written to. */
 export class CheckpointPace {
   #dirtyLogs = 0
 
@@ -54,7 +56,7 @@ interface Capture {
   readonly fileEdition: Edition
   readonly abortedCount: number
   readonly producerState: Buffer
-  /** Captured at the beginning of `segment`. Its producer state is kept as long as the segment. */
+  /** True if captured at a segment roll. The producer snapshot is then kept for as long as `segment` exists. */
   readonly isRoll: boolean
 }
 
@@ -64,23 +66,23 @@ export class Checkpoints {
   readonly #pace: CheckpointPace
   readonly #logger: Logger
   readonly #fail: (error: Error) => void
-  /** Captured and not flushed yet, oldest first. */
+  /** Pending checkpoints, oldest first. Each is stored once the log is flushed up to its offset. */
   #captured: Capture[] = []
-  /** Closed segments that are not in the catalog yet. */
+  /** Closed segments that have no entry in the index database yet. */
   #unstored: Segment[] = []
-  /** Bytes appended since the last capture. */
+  /** Bytes appended since the last checkpoint was captured. */
   #bytesSince = 0
   #producerStateBytes = 0
-  /** Offset of the stored producer state that belongs to no segment's beginning. The next checkpoint replaces it. */
+  /** Offset of the stored producer snapshot that was taken in the middle of a segment. The next checkpoint replaces that snapshot. */
   #midSegmentSnapshotOffset: number | undefined
   #stored: Checkpoint | undefined
   #cleanedTo: number
   #comparedTo: number
-  /** How often records were removed at the log's end. */
+  /** Number of times that the log was truncated or emptied since it was opened. */
   truncationCount = 0
-  /** The disk is full or the index database is damaged, so nothing is written. That costs time at the next open, but no data. */
+  /** True while no checkpoints are written, because the disk is full or the index database is damaged. Recovery then takes longer. */
   #suspended = false
-  /** The catalog's entries do not describe the present files. `refreshCatalog` writes them again. */
+  /** True if the log's entries in the index database are stale. `refreshCatalog` rewrites them. */
   #isOutdated = false
   #writing: Promise<void> = Promise.resolve()
 
@@ -108,7 +110,10 @@ export class Checkpoints {
     return this.#cleanedTo
   }
 
-  /** Compaction removed records in favour of newer ones below this offset. A log that loses those lacks both. */
+  /**
+   * Compaction has removed old records because their keys have newer records below this offset. Truncating below it could remove those
+   * newer records too (see `truncateLog`).
+   */
   get comparedTo(): number {
     return this.#comparedTo
   }
@@ -122,15 +127,15 @@ export class Checkpoints {
     return this.#catalog.putCleaned({ cleanedTo: this.#cleanedTo, comparedTo: this.#comparedTo })
   }
 
-  /** All closed segments below this offset are in the catalog, and no recovery begins to read inside one of them. */
+  /** Base offset of the segment that holds the stored checkpoint. Earlier segments are closed and fully indexed. */
   get sealedOffset(): number {
     return this.#stored?.segmentBase ?? 0
   }
 
   /**
-   * One file is about to replace those of closed segments. Durable when it settles. `refreshCatalog` must follow: at the latest when no more files
-   * are replaced.
-   * @param comparedTo  the new file lacks records for which there are newer ones below this offset
+   * Durably invalidates the log's entries in the index database, before compaction replaces `segments` with one file. The caller must call
+   * `refreshCatalog` afterwards, at the latest when the cleaning ends.
+   * @param comparedTo  end offset of the records whose keys this cleaning has collected
    * @throws EnvError
    */
   async rewriting(segments: readonly Segment[], comparedTo: number): Promise<void> {
@@ -143,21 +148,21 @@ export class Checkpoints {
     if (!this.#suspended) this.#write(operations, false)
   }
 
-  /** Writes the catalog's entries again if they do not describe the present files. @param segments  all segments of the log */
+  /** Rewrites the log's entries in the index database if they are stale. @param segments  all segments of the log */
   refreshCatalog(segments: readonly Segment[]): void {
     if (this.#suspended || !this.#isOutdated) return
     this.#isOutdated = false
     this.#write(this.#putAll(segments), false)
   }
 
-  /** The disk has free space again. */
+  /** Resumes writing checkpoints, once the disk has free space again. */
   resume(segments: readonly Segment[]): void {
     if (this.#suspended) this.#isOutdated = true
     this.#suspended = false
     this.refreshCatalog(segments)
   }
 
-  /** Writes of the closed segments before the checkpoint, of their new index entries, and of the checkpoint. */
+  /** Returns the operations that store the cleaner's offsets, the checkpoint, and the closed segments before the checkpoint. */
   #putAll(segments: readonly Segment[]): KvOperation[] {
     const operations = [this.#putCleaned()]
     const stored = this.#stored
@@ -177,7 +182,7 @@ export class Checkpoints {
     ]
   }
 
-  /** @returns whether a capture is due */
+  /** Counts appended bytes. @returns whether it is time to capture a new checkpoint */
   appended(bytes: number): boolean {
     if (this.#bytesSince === 0) this.#pace.change(1)
     this.#bytesSince += bytes
@@ -185,7 +190,7 @@ export class Checkpoints {
     return this.#bytesSince >= PRODUCER_STATE_FACTOR * this.#producerStateBytes
   }
 
-  /** Captures the state at the log's end, which lies in `segment`. @param closed  the segment that was closed just before */
+  /** Captures a pending checkpoint at the end of the active `segment`. @param closed  after a roll, the previous active segment */
   capture(segment: Segment, producerState: Buffer, closed?: Segment): void {
     this.#noteClean()
     this.#producerStateBytes = producerState.length
@@ -195,7 +200,7 @@ export class Checkpoints {
     this.#captured.push({ offset, segment, position, maxTimestamp, firstTimestamp, fileEdition, abortedCount, producerState, isRoll })
   }
 
-  /** Everything below this offset is flushed. */
+  /** Stores the pending checkpoints up to `offset`, the log's new flushed offset. */
   flushed(offset: number): void {
     if (this.#captured.length === 0 || this.#captured[0]!.offset > offset) return
     const ready = this.#captured.filter(capture => capture.offset <= offset)
@@ -203,7 +208,7 @@ export class Checkpoints {
     if (!this.#suspended) this.#write(this.#operations(ready, false), false)
   }
 
-  /** The log is flushed to its end, and closes. */
+  /** Stores the final checkpoint of a clean shutdown. The log must be fully flushed. */
   close(segment: Segment, producerState: Buffer): Promise<void> {
     this.capture(segment, producerState)
     const ready = this.#captured.splice(0)
@@ -211,7 +216,7 @@ export class Checkpoints {
     return this.#writing
   }
 
-  /** The log's files were read when it was opened: the catalog is updated to match them. */
+  /** Updates the index database to match the files, after recovery has scanned them. */
   rebuild({ segments, stale, endOffset }: FoundFiles, producerState: Buffer): void {
     const operations: KvOperation[] = [
       ...stale.segmentBases.map(base => this.#catalog.deleteSegment(base)),
@@ -225,22 +230,23 @@ export class Checkpoints {
     this.flushed(endOffset)
   }
 
-  /** Forgets all captures, because the log closes or its end was cut. @param removed  segments that no longer exist */
+  /** Discards the pending checkpoints, because the log is closed or truncated. @param removed  segments that no longer exist */
   drop(removed: readonly Segment[] = []): void {
     this.#captured = []
     this.#unstored = this.#unstored.filter(segment => !removed.includes(segment))
     this.#noteClean()
   }
 
-  /** Settles when nothing is being written. */
+  /** Resolves when the writes to the index database that have started so far are done. */
   settled(): Promise<void> {
     return this.#writing
   }
 
   /**
-   * The log is about to be cut, so stored values must not reach beyond its new end. Durable when it settles.
-   * @param segment  the segment with the new end, already cut; its index is complete
-   * @param o  kept: the segments that stay
+   * Moves the checkpoint, the indexes and the producer snapshots back to the new log end offset. Call it before the files are truncated.
+   * When it resolves, the old entries are durably invalid.
+   * @param segment  the new last segment, already truncated in memory, with its whole index loaded
+   * @param o.kept  the segments that stay
    */
   async truncate(segment: Segment, o: { kept: readonly Segment[]; removed: readonly Segment[]; producerState: Buffer }): Promise<void> {
     const { endOffset, baseOffset } = segment
@@ -274,7 +280,10 @@ export class Checkpoints {
     if (!this.#suspended) this.#write(operations, false)
   }
 
-  /** The files of these segments are about to be deleted. When it settles, the producer state that depends on them is durable. */
+  /**
+   * Deletes the index entries of segments whose files are about to be deleted. The write is synced, which also makes earlier producer
+   * snapshots durable: they cannot be rebuilt once the files are gone.
+   */
   async removeSegments(removed: readonly Segment[]): Promise<void> {
     this.#unstored = this.#unstored.filter(segment => !removed.includes(segment))
     const operations = await this.#catalog.deleteProducerStates(0, removed.at(-1)!.endOffset)
@@ -285,8 +294,8 @@ export class Checkpoints {
   }
 
   /**
-   * The log is empty and begins at another offset: stored values must not be taken for those of new files. Durable when it settles.
-   * @param producers  the producer state at that offset, if there are records before it
+   * Durably invalidates all of the log's entries in the index database, because the log restarts empty at another offset.
+   * @param producers  the producer snapshot at that offset, if there are remote records before it
    */
   async reset(producers?: StoredProducerState): Promise<void> {
     this.truncationCount++

@@ -1,10 +1,9 @@
-// The part of the `meta` database that belongs to each log. It cannot be rebuilt from the segments: the start offsets, the leader epochs
-// with their start offsets, the edition of the files, the offset up to which they were flushed when it began, the offset up to which
-// compaction compared keys, and six marks. Each write is synced before anything that depends on it. `meta` also has the last high
-// watermark that this replica knew: a leader that asks it to cut the log below that lacks acknowledged records.
+// Each log's state in the `meta` database. Unlike the index database, it cannot be rebuilt from the segments, so each write is synced
+// before anything depends on it. `DurableLogState` lists the fields. The last known high watermark is among them: if a leader tells this
+// replica to truncate below it, that leader lacks acknowledged records.
 //
-// Keys: "log/" · topic id (16) · partition u32 · kind (1) · for an epoch its number u32. Values: float64; two of them for the high
-// watermark.
+// Keys: "log/" · topic id (16) · partition u32 · kind (1) · for a leader epoch, its number u32. Values are float64 numbers; flags are
+// empty.
 
 import type { Kv, KvOperation } from '../../env/env.ts'
 import { type Uuid, uuidToBytes } from '../../util/uuid.ts'
@@ -12,12 +11,13 @@ import type { StoredHighWatermark } from '../segments/catalog.ts'
 import type { Edition } from '../segments/edition.ts'
 
 /**
- * created: a segment of this log has existed, so a missing folder is damage and not a new log.
- * loose: acknowledged records may be missing after a crash: unflushed ones were acknowledged, or recovery found a doubtful end.
- * damaged: bytes of this log were lost or set aside, and nobody has accepted the rest yet.
- * gaps: this log may hold gaps between offsets (compaction), so a gap is not damage.
- * startLost: the first segments of this log were lost, and nobody has accepted the rest yet.
- * uncompared: this replica was elected although it may lack records, and its search for a better log has not ended.
+ * The flags that are stored for a log:
+ * - created: the log has had a segment file, so a missing folder means data loss and not a new log.
+ * - loose: a crash may have lost acknowledged records. Unflushed records were acknowledged, or recovery suspects a loss at the end.
+ * - damaged: records were lost or set aside. The log is not served until `PartitionLog.acceptDamage` clears the flag.
+ * - gaps: compaction may have left offset gaps, so a gap is not damage.
+ * - startLost: the log's first segments were lost. It is cleared together with `damaged`.
+ * - uncompared: this replica became leader although it may lack records, and is still comparing its log with the other replicas.
  */
 export type Mark = 'created' | 'loose' | 'damaged' | 'gaps' | 'startLost' | 'uncompared'
 
@@ -39,7 +39,7 @@ const KIND = {
 
 export interface LogStart {
   readonly logStartOffset: number
-  /** Above `logStartOffset` if the records between the two are in remote segments. */
+  /** The first offset on the local disk. Records between `logStartOffset` and this offset are in remote segments. */
   readonly localStartOffset: number
 }
 
@@ -48,23 +48,23 @@ type StoredEpoch = { readonly epoch: number; readonly startOffset: number }
 export interface DurableLogState {
   /** The first offset that may be read from the disk. */
   localStartOffset: number
-  /** The first offset that may be read from remote segments. undefined: the log begins at its local start. */
+  /** The first offset in remote segments; undefined if the log has no remote records. */
   remoteStartOffset?: number
   readonly epochs: StoredEpoch[]
-  /** undefined: the log is new, or the first release made it. */
+  /** The version of the log's files (../segments/edition.ts). Undefined for a new log, or one that Ottla's first release created. */
   edition?: Edition
-  /** Compaction removed records in favour of newer ones below this offset. undefined: unknown. */
+  /** Compaction has removed old records because their keys have newer records below this offset. Undefined if not known. */
   comparedTo?: number
   /**
-   * Everything below this offset was flushed when the edition began. So missing or damaged bytes there are no torn end, even if the index
-   * is lost.
+   * An offset known to be flushed, stored at the last truncation or compaction. Even if the index database is lost, recovery knows that
+   * damage below this offset is corruption and not a torn write.
    */
   flushedTo?: number
   readonly marks: Set<Mark>
   highWatermark?: StoredHighWatermark
 }
 
-/** Values that are written together with a new edition. undefined: the old value stays. */
+/** Offsets that are stored atomically with a new edition. An undefined offset keeps its stored value. */
 export type EditionOffsets = { readonly [Field in 'comparedTo' | 'flushedTo']?: number | undefined }
 
 const MARKS = ['created', 'loose', 'damaged', 'gaps', 'startLost', 'uncompared'] as const
@@ -89,7 +89,7 @@ export function partitionIn(id: Buffer): number {
   return id.readUInt32BE(16)
 }
 
-/** Reads the state of every log, or of one, from `meta`. By the log's id in hex. */
+/** Reads the stored state of all logs, or only of the log with the id `of`. The result is keyed by log id in hex. */
 export async function loadDurableStates(meta: Kv, of?: Buffer): Promise<Map<string, DurableLogState>> {
   const states = new Map<string, DurableLogState>()
   const idEnd = PREFIX.length + ID_BYTES
@@ -117,7 +117,7 @@ export function noDurableState(): DurableLogState {
   return { localStartOffset: 0, epochs: [], marks: new Set() }
 }
 
-/** The part of `meta` that belongs to one log. */
+/** Writes one log's entries in the `meta` database. */
 export class DurableState {
   readonly #meta: Kv
   readonly #prefix: Buffer
@@ -127,17 +127,17 @@ export class DurableState {
     this.#prefix = Buffer.concat([PREFIX, id])
   }
 
-  /** The log begins here, and has no remote records. */
+  /** Stores the log start offset of a log that has no remote records. */
   setLogStartOffset(offset: number): Promise<void> {
     return this.setStart({ logStartOffset: offset, localStartOffset: offset })
   }
 
-  /** The start of remote records stays as it is. */
+  /** Stores the local start offset, and leaves the start offset of the remote records unchanged. */
   setLocalStartOffset(offset: number): Promise<void> {
     return this.#write([this.#putOffset(KIND.localStartOffset, offset)])
   }
 
-  /** @param epochs  changed in the same write */
+  /** Stores both start offsets. @param epochs  leader epochs to change in the same atomic write */
   setStart(
     { logStartOffset, localStartOffset }: LogStart,
     epochs?: { put: readonly StoredEpoch[]; remove: readonly number[] },
@@ -155,7 +155,7 @@ export class DurableState {
     return { type: 'put', key: this.#key(kind), value: float64(offset) }
   }
 
-  /** The caller writes it together with those of other logs. */
+  /** Returns the operation that stores the high watermark, so that the caller can write those of many logs in one batch. */
   putHighWatermark({ offset, leaderEpoch }: StoredHighWatermark): KvOperation {
     return { type: 'put', key: this.#key(KIND.highWatermark), value: Buffer.concat([float64(offset), float64(leaderEpoch)]) }
   }
@@ -165,12 +165,12 @@ export class DurableState {
     return this.#write([on ? { type: 'put', key, value: Buffer.alloc(0) } : { type: 'delete', key }])
   }
 
-  /** The rest of a damaged log counts as the whole log. */
+  /** Clears the flags `damaged` and `startLost`, so that the remaining records can be served again. */
   clearDamage(): Promise<void> {
     return this.#write([KIND.damaged, KIND.startLost].map(kind => ({ type: 'delete', key: this.#key(kind) })))
   }
 
-  /** The log has its first segment file. */
+  /** Records that the log's first segment file exists. From now on, a missing folder means data loss. */
   setCreated(edition: Edition): Promise<void> {
     return this.#write([this.#putEdition(edition), { type: 'put', key: this.#key(KIND.created), value: EMPTY }])
   }
@@ -189,7 +189,7 @@ export class DurableState {
     return { type: 'put', key: this.#key(KIND.edition), value: Buffer.concat(numbers.map(float64)) }
   }
 
-  /** Writes and deletes the epochs that differ. */
+  /** Stores the leader epochs in `put` and deletes those in `remove`, in one atomic write. */
   changeEpochs(put: readonly StoredEpoch[], remove: readonly number[]): Promise<void> {
     return this.#write(this.#epochChanges(put, remove))
   }
@@ -201,7 +201,7 @@ export class DurableState {
     ]
   }
 
-  /** Not synced: leftovers of a deleted log are never read again. */
+  /** Deletes all entries of a deleted log. The deletion is not synced. */
   clear(): Promise<void> {
     return this.#meta.clear(this.#range())
   }

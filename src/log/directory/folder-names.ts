@@ -23,12 +23,12 @@ export function folderNameOf(topic: string, partition: number): string {
   return `${topic}-${partition}`
 }
 
-/** Whether the name is of that form. */
+/** Whether the name has the form `<topic>-<partition>`. */
 export function isFolderName(name: string): boolean {
   return /^.+-\d+$/.test(name)
 }
 
-/** Names in use in the folder of all logs: those of existing folders, and those of open logs, whose folder may not exist yet. */
+/** Tracks the folder names in use under `logs/`: existing folders, and names reserved by open logs that have no folder yet. */
 export class FolderNames {
   readonly #existing: Set<string>
   readonly #reserved = new Set<string>()
@@ -90,7 +90,7 @@ export class FolderNames {
   }
 }
 
-/** See "Naming Files, Paths, and Namespaces" in the documentation of Windows. */
+/** Whether Windows reserves the name for a device. See "Naming Files, Paths, and Namespaces" in its documentation. */
 function isDevice(name: string): boolean {
   return /^(con|prn|aux|nul|com\d|lpt\d)\./i.test(name)
 }

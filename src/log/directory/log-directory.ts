@@ -1,5 +1,5 @@
-// The places where one log is stored: its folder (folder-names.ts) with the segment files and `partition.metadata` (the topic's id, in
-// Kafka's format), its part of `meta`, and its part of `index`. A folder belongs to the log whose topic id is in it, whatever its name.
+// The storage of one log: its folder, and its entries in the `meta` and `index` databases. The folder holds the segment files and
+// `partition.metadata`, which has the topic id in Kafka's format. That id, and not the folder's name, decides which log owns the folder.
 // Nothing is created before the first append, so an unused partition has no files.
 
 import type { DirectoryEntry, Disk, DiskFile, Logger, Random } from '../../env/env.ts'
@@ -19,7 +19,7 @@ export interface LogDirectoryOptions {
   readonly disk: Disk
   readonly logger: Logger
   readonly random: Random
-  /** The folder of all logs. */
+  /** The parent folder of all partition folders. */
   readonly logsDirectory: string
   readonly topic: string
   readonly topicId: Uuid
@@ -30,7 +30,7 @@ export interface LogDirectoryOptions {
   readonly open: OpenSegments
   readonly indexIntervalBytes: number
   readonly folderName: string
-  /** false: there is no folder of this name. */
+  /** False if the folder is known not to exist. If true, `identify` checks the disk. */
   readonly folderExists: boolean
 }
 
@@ -49,11 +49,11 @@ export class LogDirectory implements SegmentPlace {
   readonly path: string
   /** Names of the files that `identify` found in the folder. */
   fileNames: readonly string[] | undefined
-  /** Names of folders that `identify` found in the log's folder, where there should be none. */
+  /** Subfolders that `identify` found in the log's folder. A healthy log has none. */
   folderNames: readonly string[] = []
   readonly #logsDirectory: string
   readonly #random: Random
-  /** The open identity file, while it is written and not durable. */
+  /** The new `partition.metadata` file. It stays open until it is flushed. */
   #identity: DiskFile | undefined
   #folder: 'unknown' | 'missing' | 'ours'
 
@@ -90,22 +90,21 @@ export class LogDirectory implements SegmentPlace {
     return this.#folder === 'ours'
   }
 
-  /** The folder is known to belong to this log, because an orderly close left its segments there. */
+  /** Skips the check of the folder's topic id. Recovery calls this after a clean shutdown, if all segments have their expected sizes. */
   trustFolder(): void {
     this.#folder = 'ours'
   }
 
   /**
-   * The log's end is about to be cut, or the log begins anew, so the catalog's entries for its files become invalid. Durable when it
-   * settles.
-   * @param keptEndOffset  the records below it stay; undefined: none, or unknown
+   * Durably starts a new edition of the log's files before a truncation. This invalidates their entries in the index database.
+   * @param keptEndOffset  the records below this offset stay; undefined if none stay, or if that is unknown
    */
   beginHistory(keptEndOffset: number | undefined, offsets: EditionOffsets): Promise<void> {
     const after = keptEndOffset === undefined ? undefined : { edition: this.catalog.edition, keptEndOffset }
     return this.#begin(newHistory(this.#random, after), offsets)
   }
 
-  /** Compacted files are about to replace others, so the catalog's entries for the log's files become invalid. Durable when it settles. */
+  /** Durably starts a new edition of the log's files before compaction replaces some. This invalidates their index entries. */
   beginRewrite(offsets: EditionOffsets): Promise<void> {
     const { edition } = this.catalog
     return this.#begin({ ...edition, rewrites: edition.rewrites + 1 }, offsets)
@@ -117,8 +116,8 @@ export class LogDirectory implements SegmentPlace {
   }
 
   /**
-   * Marks the log durably as damaged, and clears its catalog. This comes before any cut: after a crash in between, the log would else look
-   * smaller but undamaged.
+   * Durably flags the log as damaged, and clears its entries in the index database. Call it before truncating the damage. In the opposite
+   * order, a crash in between would leave a log that has lost records but looks healthy.
    */
   async markDamaged(localStartOffset: number): Promise<void> {
     await this.durable.setMark('damaged', true)
@@ -141,7 +140,7 @@ export class LogDirectory implements SegmentPlace {
   }
 
   /**
-   * Repairs the identity file if one of its bytes is wrong. Topic ids are random, so that of another topic differs in more.
+   * Repairs `partition.metadata` if just one byte is wrong. Topic ids are random, so another topic's id would differ in more bytes.
    * @returns whether the folder belongs to this log now
    */
   async repairIdentity(): Promise<boolean> {
@@ -163,7 +162,7 @@ export class LogDirectory implements SegmentPlace {
     return Buffer.from(`version: 0\ntopic_id: ${this.topicId}\n`)
   }
 
-  /** Sets aside a folder that has this log's folder name, but not its topic id. */
+  /** Moves the folder to `logs/set-aside`, because it has this log's name but not its topic id. */
   async setAsideFolder(): Promise<void> {
     const isOfOther = (await readIdentity(this.disk, this.path)) !== undefined
     const to = await this.setAside.moveDirectory(this.path)
@@ -172,7 +171,7 @@ export class LogDirectory implements SegmentPlace {
     this.logger.log('warn', event, { ...this.name, to })
   }
 
-  /** Creates the folder and its identity file, not durably yet. */
+  /** Creates the folder and its `partition.metadata`. `syncDirectory` makes them durable later. */
   async prepare(): Promise<void> {
     const found = await this.identify()
     if (found === 'ours') return
@@ -193,8 +192,8 @@ export class LogDirectory implements SegmentPlace {
   }
 
   /**
-   * Makes the names in the folder durable. The first time also the folder, its identity file, and the note in `meta` that the log has
-   * files.
+   * Syncs the log's folder, so that new files survive a crash. For the log's first segment, it also syncs `partition.metadata` and the
+   * parent folder, and then stores the flag `created`.
    */
   async syncDirectory(isFirst: boolean): Promise<void> {
     const identity = this.#identity ?? (isFirst ? await this.disk.open(`${this.path}/${IDENTITY_FILE}`, 'readWrite') : undefined)
@@ -207,7 +206,7 @@ export class LogDirectory implements SegmentPlace {
   }
 }
 
-/** foreign: the name belongs to something else than a folder. */
+/** Lists a folder. Returns 'foreign' if the path exists but is not a folder. */
 async function entriesIn(disk: Disk, directory: string): Promise<readonly DirectoryEntry[] | 'missing' | 'foreign'> {
   try {
     return await disk.list(directory)

@@ -1,4 +1,4 @@
-// Reads what was set aside in a data directory (set-aside.ts), for the operator. The node may run meanwhile.
+// Reads the damaged data that a node has set aside (set-aside.ts), for the `ottla set-aside` commands. The node may be running.
 
 import type { Disk } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
@@ -8,29 +8,29 @@ import { findHeader, walkFile } from '../batches/walk.ts'
 import { listIfThere, SET_ASIDE, sizeOfFolder } from './set-aside.ts'
 
 const DATABASE = /^(index|meta)\.damaged-\d+$/
-/** A segment, or its end. */
+/** Matches the name of a whole segment file, or of a segment's tail that was copied from a byte position on. */
 const SEGMENT = /^\d{20}\.log(\.from-\d+)?$/
 /** Bytes of batches that are held in memory at a time. */
 const PART_BYTES = 4 * 1024 * 1024
 const MAX_UNPACKED_BYTES = 1024 * 1024 * 1024
 
 export interface SetAsideEntry {
-  /** Its number in `logs/set-aside`, or the name of a damaged database. Up to 0.4.0, logs could share a number: `1/orders-0`. */
+  /** The folder's number in `logs/set-aside`, or a damaged database's name. Logs that share a number (up to 0.4.0) are `1/orders-0`. */
   readonly name: string
   readonly path: string
   readonly sizeBytes: number
-  /** Undefined if it holds no log. */
+  /** The partition and its segment files. Undefined if the entry is not a log, such as a damaged database. */
   readonly log: { readonly topic: string; readonly partition: number; readonly segments: readonly string[] } | undefined
 }
 
 export interface IntactRecords {
   readonly count: number
-  /** Both are -1 without records. */
+  /** Offset of the first intact record. It is -1, as is `lastOffset`, if there is none. */
   readonly firstOffset: number
   readonly lastOffset: number
 }
 
-/** Oldest first, and damaged databases last. */
+/** Lists everything that was set aside: logs, oldest first, and then damaged databases. */
 export async function listSetAside(disk: Disk, directory: string): Promise<SetAsideEntry[]> {
   const root = `${directory}/logs/${SET_ASIDE}`
   const numbered = (await foldersIn(disk, root)).filter(name => /^\d+$/.test(name)).sort((a, b) => Number(a) - Number(b))
@@ -58,7 +58,7 @@ async function logIn(disk: Disk, path: string, folder: string): Promise<SetAside
   return { topic, partition: Number(partition), segments: files.map(({ name }) => `${path}/${folder}/${name}`) }
 }
 
-/** Counts the records in intact batches. Those of transactions count however these ended. */
+/** Counts the records in intact batches, including those of aborted and open transactions. */
 export async function countIntact(disk: Disk, { log }: SetAsideEntry): Promise<IntactRecords> {
   const found = { count: 0, firstOffset: -1, lastOffset: -1 }
   for await (const b of intactBatches(disk, log?.segments ?? [])) {
@@ -70,13 +70,16 @@ export async function countIntact(disk: Disk, { log }: SetAsideEntry): Promise<I
   return found
 }
 
-/** Yields the records of each intact batch. `isCommitted` is false for a transaction that was aborted, or whose end is not here. */
+/**
+ * Yields the records of each intact batch. `isCommitted` is false for a transaction that was aborted, or whose marker is not in these
+ * files.
+ */
 export async function* readIntact(
   disk: Disk,
   { log }: SetAsideEntry,
 ): AsyncGenerator<{ readonly records: DecodedRecord[]; readonly isCommitted: boolean }> {
   const segments = log?.segments ?? []
-  /** By producer id: whether each of its next transactions was committed. */
+  /** For each producer id, the outcomes of its transactions: true for a commit, false for an abort. */
   const outcomes = new Map<number, boolean[]>()
   for await (const b of intactBatches(disk, segments)) {
     const marker = batch.isControl(b, 0) ? readProducerBatch(b, 0) : undefined
@@ -95,7 +98,7 @@ export async function* readIntact(
   }
 }
 
-/** Yields the batches with a right checksum. After damage, the next one is searched byte by byte. */
+/** Yields the batches that have a valid checksum. After a damaged batch, it searches byte by byte for the next header. */
 async function* intactBatches(disk: Disk, paths: readonly string[]): AsyncGenerator<Buffer> {
   for (const path of paths) {
     const file = await disk.open(path, 'read')

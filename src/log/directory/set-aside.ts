@@ -1,5 +1,5 @@
-// Keeps damaged bytes and folders of unknown logs in `<logs>/set-aside/<n>/<name>`. Only an operator deletes them.
-// When the folder has reached its limit, it counts as a full disk for copies: a damaged log then stays as it is, and waits.
+// A quarantine for damaged bytes and for folders of unknown logs, in `<logs>/set-aside/<n>/<name>`. Only an operator deletes them.
+// Once the quarantine reaches log.set.aside.max.bytes, copies into it fail as on a full disk. The damaged log then stays untouched.
 
 import type { DirectoryEntry, Disk, DiskFile } from '../../env/env.ts'
 import { EnvError, isFullDisk } from '../../env/env.ts'
@@ -30,8 +30,8 @@ export class SetAside {
 
   /**
    * Copies the end of a log into a new folder: the first of these segments from `position` on, the others whole. The copy is durable when
-   * this resolves. If the disk is full, nothing of it stays.
-   * @param name  of the log's folder
+   * this resolves. If the disk is full, the partial copy is deleted.
+   * @param name  the name of the log's folder
    * @returns the new folder
    */
   async copyEnd(name: string, segments: readonly Segment[], position: number): Promise<string> {
@@ -63,7 +63,7 @@ export class SetAside {
     return folder
   }
 
-  /** Makes a new folder for `moveFile`. @param name  of the log's folder */
+  /** Creates a new folder under `set-aside` as a target for `moveFile`. @param name  the name of the log's folder */
   async makeFolder(name: string): Promise<string> {
     const parent = await this.#number()
     const folder = `${parent}/${name}`
@@ -72,7 +72,7 @@ export class SetAside {
     return folder
   }
 
-  /** Moves a whole folder. */
+  /** Moves a whole folder into `set-aside`, durably. @returns its new path */
   async moveDirectory(path: string): Promise<string> {
     const parent = await this.#number()
     const to = `${parent}/${path.slice(path.lastIndexOf('/') + 1)}`
@@ -89,7 +89,7 @@ export class SetAside {
     await this.#disk.rename(path, `${folder}/${path.slice(path.lastIndexOf('/') + 1)}`)
   }
 
-  /** Makes everything in this folder durable. */
+  /** Syncs the folder and its parents, so that the files in it survive a crash. */
   async finish(folder: string): Promise<void> {
     await this.#disk.syncDirectory(folder)
     await this.#syncParents(parentOf(folder))
@@ -114,7 +114,7 @@ export class SetAside {
   async #number(): Promise<string> {
     if (this.#next === undefined) {
       const names = await listIfThere(this.#disk, this.#root)
-      // Logs open at the same time, so another one may have taken a number meanwhile.
+      // Logs are opened concurrently, so another call may have set `#next` during the await.
       this.#next ??= Math.max(0, ...names.map(({ name }) => Number(name)).filter(Number.isInteger)) + 1
     }
     return `${this.#root}/${this.#next++}`
@@ -154,7 +154,7 @@ export async function sizeOfFolder(disk: Disk, path: string): Promise<number> {
   return sizeBytes
 }
 
-/** The same for a file or folder in `folder`. */
+/** Size in bytes of one file or subfolder of `folder`; 0 if it cannot be read. */
 export function sizeOfEntry(disk: Disk, folder: string, { name, kind }: DirectoryEntry): Promise<number> {
   const path = `${folder}/${name}`
   return kind === 'directory' ? sizeOfFolder(disk, path) : disk.size(path).catch(orElse(0))

@@ -1,20 +1,20 @@
 // Limits how many producers the logs of a node remember. Kafka limits them by time alone (producer.id.expiration.ms), so a client that
-// takes a new producer id for every batch fills its memory within minutes. Here a log beyond its share forgets producers without an open
-// transaction, those silent longest first. The effect is the same as if they had expired: the next batch is accepted with any sequence
-// (KIP-360), and a very late retry would be stored twice.
+// takes a new producer id for every batch fills its memory within minutes. Here a log that exceeds its share evicts its longest-idle
+// producers, unless they have an open transaction. The effect is the same as if they had expired: the next batch is accepted with any
+// sequence (KIP-360), and a very late retry would be stored twice.
 
 import { COUNTS } from '../../limits/budgets.ts'
 import type { ProducerBatch } from '../batches/producer-batch.ts'
 import type { CompletedTransaction, ProducerState } from './producer-state.ts'
 
-/** Producers that each log may keep, however many the others have. */
+/** Number of producers that each log may keep even when the node's limit is exceeded. */
 const LOG_SHARE = 1000
 
 export class ProducerBudget {
   readonly #nodeLimit: number
   readonly #logLimit: number
   readonly #logShare: number
-  /** Number of producers of each state, when it was noted last. */
+  /** Each log's number of producers at the last call of `note`. */
   readonly #counts = new WeakMap<ProducerState, number>()
   #total = 0
 
@@ -24,19 +24,19 @@ export class ProducerBudget {
     this.#logShare = o.logShare ?? LOG_SHARE
   }
 
-  /** Producers of all logs. */
+  /** Number of producers in all logs of the node. */
   get total(): number {
     return this.#total
   }
 
-  /** Applies a batch that is in the log, or about to be written. @returns as ProducerState.apply */
+  /** Calls ProducerState.apply and returns its result, then enforces the limits on the number of producers. */
   apply(state: ProducerState, it: ProducerBatch, now: number): CompletedTransaction | undefined {
     const ended = state.apply(it, now)
     this.note(state)
     return ended
   }
 
-  /** To be called when the number of producers may have changed. */
+  /** Recounts a log's producers, and evicts idle ones if a limit is exceeded. Call it whenever their number may have changed. */
   note(state: ProducerState): void {
     const before = this.#counts.get(state) ?? 0
     if (state.producers.size === before) return
@@ -49,7 +49,7 @@ export class ProducerBudget {
     this.#counts.set(state, state.producers.size)
   }
 
-  /** The log is closed, or has a new state. */
+  /** Removes a producer state from the node's total, because its log was closed or the state was replaced. */
   drop(state: ProducerState): void {
     this.#total -= this.#counts.get(state) ?? 0
     this.#counts.delete(state)

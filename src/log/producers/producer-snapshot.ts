@@ -1,10 +1,11 @@
-// Producer state as bytes, for the index database: with it a restart need not read the whole log. Numbers are big-endian; offsets, ids and
-// timestamps are doubles, which hold them exactly.
+// Encodes producer snapshots for the index database, so that a restart need not read the whole log. Numbers are big-endian. Offsets, ids
+// and timestamps are doubles, which hold them exactly.
 //
-// version u8 · crc-32c u32 (of the rest)
-// producerCount u32 · { producerId f64 · epoch i16 · coordinatorEpoch i32 · lastTimestamp f64 · transactionFirstOffset f64 · startSequence
-// i32 · batchCount u8 · { firstSequence i32 · lastSequence i32 · baseOffset f64 · lastOffset f64 · timestamp f64 }… }… unreplicatedCount
-// u32 · { producerId f64 · firstOffset f64 · lastOffset f64 }…
+// snapshot:    version u8 · crc-32c of the rest u32 · count u32 · producer… · count u32 · unreplicated transaction…
+// producer:    producerId f64 · epoch i16 · coordinatorEpoch i32 · lastTimestamp f64 · transactionFirstOffset f64 · startSequence i32 ·
+//              count u8 · batch…
+// batch:       firstSequence i32 · lastSequence i32 · baseOffset f64 · lastOffset f64 · timestamp f64
+// transaction: producerId f64 · firstOffset f64 · lastOffset f64
 
 import { crc32c } from '../../util/crc32c.ts'
 import { NO_BATCHES, type Producer, ProducerState, REMEMBERED_BATCHES, type RememberedBatch } from './producer-state.ts'

@@ -3,22 +3,25 @@
 //
 // A leader checks a batch with `judge` before it writes the batch and calls `apply`. Followers and recovery only call `apply`: a leader has
 // checked the batches in the log. Rules:
-// - A batch is a duplicate if its epoch and sequences are exactly those of a remembered batch. The producer gets the first answer again,
-//   and nothing is stored. Any other old sequence is out of order: nothing shows that these records were stored.
+// - A batch is a duplicate if its epoch and sequences are exactly those of a remembered batch. The producer gets the original offsets, and
+//   nothing is stored. Any other old sequence is out of order: nothing shows that these records were stored.
 // - A lower epoch than the known one is fenced. A higher epoch starts at sequence 0, and the batches of the old one are forgotten.
 // - Within an epoch each batch starts where the last one ended; 0 follows 2^31-1. After a transaction marker that raised the epoch, the
 //   next batch starts at 0.
 // - An unknown producer may start at any sequence: its state may have expired, or its records may be deleted.
 // - While a producer has an open transaction in this partition, its batches must be transactional.
 //
+// Example: a producer's batches with sequences 0-4 and 5-9 are stored at offsets 100 and 105. A retry of 0-4 is a duplicate, and gets
+// offset 100. A batch with 10-12 is appended. Batches with 3-6 or 11-12 get OUT_OF_ORDER_SEQUENCE_NUMBER.
+//
 // When the log start moves, no producer is forgotten, as in Kafka since KIP-360. We differ from Kafka:
-// - The time of silence counts from the arrival of the last batch, not from its records' timestamps. A producer that writes old records
-//   would else be forgotten between a batch and its retry.
+// - Expiration counts from the arrival of the last batch, not from its records' timestamps. A producer that writes old records would
+//   otherwise expire between a batch and its retry.
 // - 10 batches are remembered, not 5: when the leader moves, a producer may have five in flight to the old leader and five to the new one.
 // - The last 5 batches that a former leader stored are remembered too. Their request may wait there for another partition, while the
 //   producer sends any number of batches to the new leader.
 // - A snapshot keeps the last 10 batches (Kafka: the last) and the transactions whose marker is not replicated yet (Kafka: none). So
-//   retries get the same answer after a restart.
+//   retries get the same response after a restart.
 
 import {
   INVALID_PRODUCER_EPOCH,
@@ -37,20 +40,20 @@ export interface Producer {
   coordinatorEpoch: number
   /** Timestamp of the last batch or marker, in milliseconds since 1970. */
   lastTimestamp: number
-  /** Time when the last batch or marker arrived, in milliseconds since 1970; after a restart its timestamp. */
+  /** Arrival time of the last batch or marker, in milliseconds since 1970. After a restart it is estimated from the batch's timestamp. */
   lastSeenMs: number
   /** First offset of the open transaction; -1: none is open. */
   transactionFirstOffset: number
   /**
-   * First sequence of the first batch seen in this epoch: all sequences from there up to `batches` were stored. -1: unknown, or some of
-   * them are missing. 0 before the first batch of an epoch that a marker began.
+   * The first sequence seen in this producer epoch. All sequences since then were stored without a gap.
+   * It is -1 if unknown or after a gap, and 0 if a marker has bumped the epoch and no batch has arrived yet.
    */
   startSequence: number
   /** The last batches of this epoch, oldest first, at most REMEMBERED_BATCHES. */
   batches: readonly RememberedBatch[]
   /** Epoch of the leader that stored the last batch; -1: unknown. Not in snapshots. */
   leaderEpoch: number
-  /** The last batches of this epoch under each of the two leaders before, oldest first. Not in snapshots. */
+  /** The producer's last batches under the two previous partition leaders, oldest first, to detect late retries. Not in snapshots. */
   batchesOfFormerLeaders: readonly RememberedBatch[]
 }
 
@@ -70,7 +73,7 @@ export interface OpenTransaction {
 export interface EndedTransaction {
   readonly producerId: number
   readonly firstOffset: number
-  /** Offset of its marker. */
+  /** Offset of the commit or abort marker. */
   readonly lastOffset: number
 }
 
@@ -89,16 +92,16 @@ export const REMEMBERED_BATCHES = 10
 /** Requests that an idempotent producer may have in flight to one broker. */
 const MAX_IN_FLIGHT = 5
 export const NO_BATCHES: readonly RememberedBatch[] = []
-/** The order of silence is kept from this many producers on. With fewer of them, producer-budget.ts forgets none. */
+/** Above this many producers, the map is kept in least-recently-used order for eviction. Smaller maps are never evicted from. */
 const ORDERED_FROM = 500
-/** Longer than clients try to deliver a batch. */
+/** Grace period before producers that were loaded from disk can expire. It is longer than clients keep retrying a batch. */
 const EXPIRY_GRACE_MS = 3_600_000
 const MAX_SEQUENCE = 0x7fffffff
 const MAX_EPOCH = 0x7fff
 const APPEND: Judgement = { type: 'append' }
 
 export class ProducerState {
-  /** By producer id; from ORDERED_FROM producers on in order of their last batch, oldest first. */
+  /** Producers by id. Above ORDERED_FROM entries, each batch moves its producer to the end, so the longest-idle producers come first. */
   readonly producers = new Map<number, Producer>()
   /** Open transactions by first offset, ascending. */
   readonly openTransactions = new Map<number, OpenTransaction>()
@@ -108,9 +111,9 @@ export class ProducerState {
   unreplicatedTransactions: EndedTransaction[] = []
 
   /**
-   * Whether a leader may append the batch. Changes nothing, and ignores the batch's offsets.
-   * @param o  origin: batches of a coordinator have no sequence to check. transactionVersion: version of the coordinator that sends a
-   *   marker; from 2 on it raises the epoch before each marker
+   * Decides whether the leader appends the batch, treats it as a duplicate, or rejects it. Changes nothing.
+   * @param o.origin  batches from a coordinator have no sequence to check
+   * @param o.transactionVersion  for markers: from version 2 on, the coordinator bumps the producer epoch before each marker
    */
   judge(it: ProducerBatch, o: { readonly origin: 'client' | 'coordinator'; readonly transactionVersion?: number | undefined }): Judgement {
     const producer = this.producers.get(it.producerId)
@@ -129,7 +132,7 @@ export class ProducerState {
     return APPEND
   }
 
-  /** Whether no batch of this producer is known, so that a gap before its next one goes unnoticed. */
+  /** Whether the producer's next batch is accepted with any sequence, because no earlier batch of it is known. */
   takesAnySequence(producerId: number, producerEpoch: number): boolean {
     const producer = this.producers.get(producerId)
     return producer === undefined || expectedSequence(producer, producerEpoch) === undefined
@@ -140,7 +143,7 @@ export class ProducerState {
     return producer !== undefined && producer.transactionFirstOffset >= 0 && producer.epoch === producerEpoch
   }
 
-  /** Where the same batch was stored before; undefined: it was not. */
+  /** Finds the recently stored batch with the same producer, epoch and sequences; undefined if there is none. */
   findDuplicate(it: DataBatch): RememberedBatch | undefined {
     const producer = this.producers.get(it.producerId)
     if (producer === undefined || it.producerEpoch !== producer.epoch) return undefined
@@ -150,9 +153,9 @@ export class ProducerState {
   }
 
   /**
-   * Notes a batch that is in the log, or about to be written. Its offsets lie after those of all batches applied before.
-   * @param now  the time of its arrival; by default its timestamp, for batches from before a restart
-   * @returns the transaction that a marker ended, if it had records here
+   * Updates the state for an appended batch. Batches must be applied in offset order.
+   * @param now  the batch's arrival time. A replay from disk uses the default, the batch's timestamp
+   * @returns for a marker, the transaction that it ends, if that transaction has records in this partition
    */
   apply(it: ProducerBatch, now = it.timestamp): CompletedTransaction | undefined {
     const producer = this.#findOrAdd(it)
@@ -170,7 +173,8 @@ export class ProducerState {
     if (producer.leaderEpoch !== it.leaderEpoch) changeLeader(producer, it.leaderEpoch)
     const before = producer.batches.at(-1)
     if (before === undefined) producer.startSequence = firstSequence
-    // Sequences wrap, or the leader had forgotten this producer and accepted any sequence. Old sequences may then come with new records.
+    // The sequence wrapped around, or jumped because the producer had expired on the leader. New records may now reuse old sequences, so
+    // the batches from former leaders must no longer count as duplicates.
     if (lastSequence < firstSequence || (before !== undefined && firstSequence !== before.lastSequence + 1)) {
       producer.startSequence = -1
       producer.batchesOfFormerLeaders = NO_BATCHES
@@ -183,13 +187,16 @@ export class ProducerState {
     return undefined
   }
 
-  /** Applies the stored batch at `p`, if it is a producer's. @throws ProtocolError when a control batch cannot be read */
+  /** Applies the stored batch at `p`, if it has a producer id. @throws ProtocolError when a control batch cannot be read */
   replay(b: Buffer, p: number): CompletedTransaction | undefined {
     const it = readProducerBatch(b, p)
     return it === undefined ? undefined : this.apply(it)
   }
 
-  /** read_committed consumers may read up to here, or up to the high watermark when this is undefined or above it. */
+  /**
+   * First offset of the oldest transaction that is open or whose marker is not replicated yet; undefined if there is none.
+   * Example: a transaction starts at offset 5, and its marker is at 9. The result is 5 until the high watermark reaches 10.
+   */
   get firstUnstableOffset(): number | undefined {
     if (this.openTransactions.size === 0 && this.unreplicatedTransactions.length === 0) return undefined
     let [first] = this.openTransactions.keys()
@@ -207,7 +214,7 @@ export class ProducerState {
     if (count > 0) ended.splice(0, count)
   }
 
-  /** Forgets up to `count` producers without an open transaction, those silent longest first. @returns how many */
+  /** Evicts up to `count` producers without an open transaction, longest idle first. @returns the number evicted */
   evictIdle(count: number): number {
     let removed = 0
     for (const producer of this.producers.values()) {
@@ -220,15 +227,15 @@ export class ProducerState {
   }
 
   /**
-   * For a state that was read from the disk, where only timestamps tell when a producer was heard. A producer of old records may be
-   * about to send its last batches again, so none is forgotten for a while.
+   * Gives all producers a grace period after the state was loaded from disk. Arrival times are not stored, only record timestamps. A
+   * producer that writes old timestamps would otherwise expire at once, and its retries would be stored as duplicates.
    */
   postponeExpiry(o: { now: number; expirationMs: number }): void {
     const lastSeenMs = o.now - Math.max(0, o.expirationMs - EXPIRY_GRACE_MS)
     for (const producer of this.producers.values()) producer.lastSeenMs = Math.max(producer.lastSeenMs, lastSeenMs)
   }
 
-  /** Forgets producers without an open transaction that have been silent for expirationMs. @returns how many */
+  /** Removes producers that have no open transaction and have been idle for `expirationMs`. @returns the number removed */
   removeExpired(o: { now: number; expirationMs: number }): number {
     let removed = 0
     for (const producer of this.producers.values()) {
@@ -281,7 +288,7 @@ function changeLeader(producer: Producer, leaderEpoch: number): void {
   producer.batchesOfFormerLeaders = [...new Set([...batchesOfFormerLeaders, ...batches.slice(-MAX_IN_FLIGHT)])].slice(-2 * MAX_IN_FLIGHT)
 }
 
-/** undefined: any. Only a marker of the producer is known then, because its records are deleted. */
+/** The sequence that the next batch must start with. Undefined means any: the log has seen only a marker of this producer. */
 function expectedSequence({ epoch, batches, startSequence }: Producer, epochOfBatch: number): number | undefined {
   const last = epochOfBatch === epoch ? batches.at(-1) : undefined
   if (last === undefined) return epochOfBatch === epoch && startSequence < 0 ? undefined : 0

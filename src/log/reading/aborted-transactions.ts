@@ -1,4 +1,4 @@
-// Finds the aborted transactions that a consumer with read_committed must know to read a part of a log. Facts: Kafka's TransactionIndex.
+// Finds the aborted transactions for the fetch response of a read_committed consumer, like Kafka's TransactionIndex.
 
 import { type AbortedTransaction, abortedFrom, UNKNOWN_COUNT } from '../segments/aborted-index.ts'
 import type { Segment } from '../segments/segment.ts'
@@ -9,12 +9,14 @@ import { guardedRead } from './read-guard.ts'
 
 export interface ReadRange {
   readonly startOffset: number
-  /** Exclusive. */
+  /** End of the range, exclusive. */
   readonly endOffset: number
 }
 
 /**
- * The aborted transactions that may have records in the range, in the order in which they begin. Without a promise when they are in memory.
+ * Returns the aborted transactions that may have records in the range, ordered by first offset. It is synchronous if they are in memory.
+ * Example: a transaction starts at offset 5, and its abort marker is at 250, two segments later. A read of 0-99 needs that entry, so the
+ * search continues through later segments until it finds an entry whose last stable offset is at least 100.
  * @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
  */
 export function abortedWithin(log: LogState, range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]> {
@@ -31,7 +33,7 @@ async function loadWithin(log: LogState, range: ReadRange): Promise<readonly Abo
   const found: AbortedTransaction[] = []
   for (const segment of segmentsFrom(log, range)) {
     if (segment.aborted.count === 0) continue
-    // An idle segment may free its index between two turns.
+    // This is a loop because an idle segment may evict its index again before the await returns.
     while (!segment.aborted.isComplete) await completeAborted(log, segment)
     if (collect(segment, range, found)) break
   }
@@ -53,7 +55,7 @@ function segmentsFrom({ segments }: LogState, { startOffset }: ReadRange): reado
   return at === segments.length - 1 ? segments.slice(-1) : segments.slice(at)
 }
 
-/** @returns whether later segments have nothing for the range */
+/** Adds the segment's aborted transactions that overlap the range to `found`. @returns true if later segments cannot have any more */
 function collect({ aborted }: Segment, { startOffset, endOffset }: ReadRange, found: AbortedTransaction[]): boolean {
   for (const transaction of aborted.loaded) {
     if (transaction.lastOffset >= startOffset && transaction.firstOffset < endOffset) found.push(transaction)
@@ -68,8 +70,8 @@ function inOrder(found: AbortedTransaction[]): readonly AbortedTransaction[] {
 }
 
 /**
- * Brings all entries of the segment into memory: from the index database, or else from the batches. Nothing changes if it was cut
- * meanwhile.
+ * Loads all of the segment's aborted transactions, from the index database or else by scanning its batches. The result is discarded if the
+ * segment was truncated in the meantime.
  */
 async function completeAborted(log: LogState, segment: Segment): Promise<void> {
   const { aborted } = segment

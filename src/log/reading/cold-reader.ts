@@ -1,4 +1,4 @@
-// Reads of a log's older bytes, from its segment files. Remembers where sequential readers stopped, so that the next read needs no search.
+// Reads a log's older batches from its segment files. Remembers where sequential readers stopped, so that the next read needs no search.
 
 import { isMissing } from '../../env/files.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
@@ -14,12 +14,13 @@ import type { LogState, ReadCursor } from '../state/state.ts'
 /** How many sequential readers are remembered. */
 const MAX_CURSORS = 16
 
-/** @throws DamagedLogError, EnvError, KafkaError KAFKA_STORAGE_ERROR */
+/** Reads batches from the segment files. @throws DamagedLogError, EnvError, KafkaError KAFKA_STORAGE_ERROR */
 export async function readCold(log: LogState, bounds: ReadBounds): Promise<LogSlice> {
   try {
     return await readWithRecords(log, bounds)
   } catch (error) {
-    // The reader asks again, and gets the remote copy. An empty slice would say that compaction has removed the records.
+    // If local retention deleted the segment during the read, throw a retriable error: the retry reads from remote storage. An empty result
+    // would wrongly mean that compaction has removed the records.
     const isRemote = log.logStartOffset <= bounds.offset && bounds.offset < log.localStartOffset
     if (isRemote && isMissing(error))
       throw new KafkaError(KAFKA_STORAGE_ERROR, 'The segment moved to remote storage during the read: retry the fetch')
@@ -32,7 +33,7 @@ async function readWithRecords(log: LogState, bounds: ReadBounds): Promise<LogSl
   let slice = await readOn(log, segments, { ...bounds, hasGaps })
   while (hasGaps && bounds.withEmpty !== true && slice.sizeBytes > 0 && isEmpty(slice)) {
     const next = await readOn(log, segments, { ...bounds, hasGaps, offset: slice.nextOffset })
-    // Only empty batches up to the end: the reader gets them, because their offsets move it forward.
+    // Only empty batches remain. Return them, so that the consumer can advance its position.
     if (next.sizeBytes === 0) break
     releaseAll(slice.bufferRefs ?? [])
     slice = next
@@ -52,13 +53,13 @@ async function readOn(log: LogState, segments: readonly Segment[], o: ReadBounds
     if (slice.sizeBytes > 0) {
       return segment.truncationCount === truncationCount ? remember(log, o, slice, segment, cursor) : slice
     }
-    // Compaction may have removed the end of a segment, then the next one is read. Else there is nothing within the bounds.
+    // If the read stopped inside the segment, nothing fits the bounds. Otherwise try the next segment: compaction may have left a gap.
     if (endPosition < segment.writtenBytes) break
   }
   return { chunks: [], sizeBytes: 0, nextOffset: o.offset }
 }
 
-/** The valid batches of `readSegment`. @throws DamagedLogError when there are only damaged ones */
+/** Reads from the segment, and returns the batches before the first damaged one. @throws DamagedLogError if the first batch is damaged */
 async function readVerified(log: LogState, segment: Segment, o: ReadBounds, position: number | undefined): Promise<ColdSlice> {
   const slice = await readSegment(segment, o, position)
   if (slice.sizeBytes === 0) return slice
@@ -66,21 +67,22 @@ async function readVerified(log: LogState, segment: Segment, o: ReadBounds, posi
   return { ...valid, bufferRefs: slice.bufferRefs, endPosition: slice.endPosition - (slice.sizeBytes - valid.sizeBytes) }
 }
 
-/** The log was cut, closed, or some of its segments were replaced. */
+/** Drops the cached reader positions and their read-aheads. Call it when the log is truncated, compacted or closed. */
 export function forgetCursors({ reads }: LogState): void {
   for (const { ahead } of reads.cursors?.values() ?? []) ahead?.drop()
   reads.cursors = undefined
 }
 
 /**
- * @param last  where this reader stopped before; undefined if it has just begun
- * @returns the slice with one more buffer reference, whose release starts the next read while the reader handles its response
+ * Caches the position where this read ended, for the reader's next fetch.
+ * @param last  the reader's previous position; undefined on its first read
+ * @returns the slice with an extra buffer reference. Its release means that the response was sent, and starts the read-ahead
  */
 function remember(log: LogState, o: ReadBounds, slice: ColdSlice, segment: Segment, last: ReadCursor | undefined): ColdSlice {
   const { reads } = log
   const { nextOffset, endPosition, bufferRefs = [] } = slice
   const { clock } = log.shared.env
-  // A batch beyond the limit is read only when it is asked for, because the budget does not know its size.
+  // No read-ahead follows a batch larger than maxBytes: the next one may be as large, and only maxBytes would be reserved for it.
   const isFast = last !== undefined && clock.now() - last.at < FAST_READER_MS && slice.sizeBytes <= o.maxBytes
   const cursor: ReadCursor = { segment, position: endPosition, at: clock.now(), ahead: undefined }
   reads.cursors ??= new Map()
@@ -112,7 +114,7 @@ function readAhead(log: LogState, o: ReadBounds, { segment, position }: ReadCurs
   })
 }
 
-/** Whether none of its batches holds a record. */
+/** Whether the slice has only empty batches. */
 function isEmpty({ chunks }: LogSlice): boolean {
   for (const chunk of chunks) {
     for (let p = 0; p < chunk.length; p += batch.batchSize(chunk, p)) if (batch.recordCount(chunk, p) > 0) return false

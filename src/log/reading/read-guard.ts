@@ -1,5 +1,5 @@
-// Errors of reads from a log's files. An error is the answer to that read alone, and the node goes on. A read whose file was replaced by
-// compaction begins again with the new file.
+// Error handling for reads of segment files. An error fails only that read, and does not stop the node. If compaction replaced the file
+// during the read, the read is retried with the new file.
 
 import { EnvError } from '../../env/env.ts'
 import { isMissing } from '../../env/files.ts'
@@ -9,8 +9,8 @@ import { foundDamage } from '../state/failure.ts'
 import type { LogState } from '../state/state.ts'
 
 /**
- * Segment files are about to be replaced: reads that miss their file wait.
- * @returns to be called when `log.segments` holds the new ones
+ * Call this before compaction replaces segment files. A read that finds its file missing then waits and retries.
+ * @returns the function to call once `log.segments` holds the new segments
  */
 export function beginReplacing({ reads }: LogState): () => void {
   let replaced = () => {}
@@ -22,7 +22,10 @@ export function beginReplacing({ reads }: LogState): () => void {
   }
 }
 
-/** @param read  may be called more than once. @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE */
+/**
+ * Runs `read`, retries it if compaction replaced its file, and converts storage errors to Kafka errors.
+ * @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
+ */
 export async function guardedRead<T>(log: LogState, read: () => Promise<T>): Promise<T> {
   const { reads } = log
   for (;;) {

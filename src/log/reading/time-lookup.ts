@@ -1,6 +1,6 @@
 // Finds offsets by timestamp (ListOffsets). Producers' timestamps are not in order, so "the first record at or after t" is the one with the
-// lowest offset. Segments and index entries whose largest timestamp is too small are skipped. The batch that is found is decompressed,
-// because the answer is a record in it.
+// lowest offset. Segments and index entries whose largest timestamp is too small are skipped. The matching batch is decompressed to find
+// the exact record.
 
 import * as batch from '../../protocol/batch.ts'
 import { openBody, walkRecords } from '../../protocol/records.ts'
@@ -14,16 +14,16 @@ export interface TimestampedOffset {
 }
 
 export interface OffsetRange {
-  /** The log start: records below it are deleted. */
+  /** Start of the range, inclusive. Records below it are ignored, even if their segment still exists. */
   readonly startOffset: number
-  /** Exclusive. */
+  /** End of the range, exclusive. */
   readonly endOffset: number
 }
 
 /** Limit of a stored batch after decompression. It was checked against a smaller limit when it was appended. */
 const MAX_UNPACKED_BYTES = 1024 * 1024 * 1024
 
-/** @throws DamagedLogError */
+/** Finds the first record in the range whose timestamp is at least `timestamp`. @throws DamagedLogError */
 export async function firstAtOrAfter(
   segments: readonly Segment[],
   timestamp: number,

@@ -1,12 +1,17 @@
-// Opens a log: checks its files and gives a verdict (docs/internals/ARCHITECTURE.md, rule 3).
+// Log recovery: checks a log's files when it is opened, and returns a verdict (docs/internals/ARCHITECTURE.md, rule 3).
 // - new: the log has never had records.
-// - clean: nothing is damaged. After an orderly close the checkpoint is trusted, else everything after it is read and checked.
-// - torn: the first damage lies at or after the checkpoint, among bytes that may have been unflushed. The log ends before it. The rest is
-//   deleted only if it is an unfinished end (torn-tail.ts). Else it is set aside, and the mark `loose` lets other replicas lead first.
-// - corrupt: any other damage. The bytes from there on are set aside, and a mark in `meta` stays until somebody accepts the rest. Until
-//   then the caller does not serve the log.
-// The catalog is a cache and may be older than the files, so only its entries for their present edition are used (../segments/edition.ts).
-// Missing entries cost time, because more is read. The catalog is never a reason to cut records.
+// - clean: nothing is damaged. After a clean shutdown the checkpoint is trusted. Otherwise everything after it is scanned.
+// - torn: the first damage is at or after the checkpoint, in bytes that may have been unflushed. The log is truncated there. A tail that
+//   may hold acknowledged records (torn-tail.ts) is moved to `logs/set-aside`, and the flag `loose` lets other replicas lead first.
+// - corrupt: any other damage. The bytes from there on are set aside, and the log is not served until `PartitionLog.acceptDamage`.
+//
+// Example: a node crashes with its checkpoint and stored high watermark at offset 100, followed by the small batches 100-109 and 110-119.
+// - The file ends inside 110-119: torn. The partial batch is deleted, and the log ends at 110.
+// - 100-109 has a wrong checksum: torn, but both batches may have been acknowledged. They are set aside, and the log ends at 100.
+// - The file ends at offset 90: corrupt, because the checkpoint proves that 90-99 were flushed.
+//
+// The log's catalog, its part of the index database, is a cache that may be older than the files. Stale entries are ignored
+// (../segments/edition.ts). Missing entries only make the scan longer, and never cause a truncation.
 
 import { isFullDisk } from '../../env/env.ts'
 import { flushFile, isMissing, isOfOtherKind } from '../../env/files.ts'
@@ -35,17 +40,17 @@ export type Verdict = 'new' | 'clean' | 'torn' | 'corrupt'
 
 export interface RecoveredLog extends FoundCatalog, FoundFiles {
   readonly verdict: Verdict
-  /** The log's state in `meta`, as it was found. */
+  /** The log's state from the `meta` database, including flags that recovery has set. */
   readonly state: DurableLogState
   readonly producers: ProducerState
   readonly epochs: readonly EpochEntry[]
-  /** The catalog matches all of this. */
+  /** True if the index database already matches the recovered log, and needs no update. */
   readonly isCatalogCurrent: boolean
 }
 
-/** Number of files whose sizes are asked for at the same time. */
+/** Number of files whose sizes are read concurrently. */
 const CHECKED_AT_ONCE = 16
-/** A leader epoch that is further ahead of the metadata than this is a flipped bit, and no sign of lost metadata. */
+/** If a batch's leader epoch is ahead of the metadata by up to this much, recovery assumes stale metadata. Beyond it, a flipped bit. */
 const MAX_LOST_EPOCHS = 2 ** 16
 
 interface Damage {
@@ -61,50 +66,50 @@ export async function recoverLog(directory: LogDirectory, config: LogConfig, o: 
   try {
     return (await recovery.trust()) ?? (await recovery.scan())
   } catch (error) {
-    // After a full disk the caller tries again, and opens the files anew.
+    // Close the files, because the caller retries after a full disk and opens them again.
     if (isFullDisk(error)) await recovery.closeAll()
     throw error
   }
 }
 
-/** The log's entries in both databases, as they were when the store was opened. */
+/** The log's entries in the `meta` and `index` databases, as loaded at startup. */
 export interface LoadedLog {
   readonly state: DurableLogState
   readonly contents: CatalogContents
 }
 
 export interface RecoveryOptions {
-  /** The last shutdown was orderly. */
+  /** True if the last shutdown was clean. */
   readonly clean: boolean
-  /** A batch of a later epoch is damaged. */
+  /** The partition's leader epoch in the metadata. A batch with a higher epoch is treated as damaged. */
   readonly maxLeaderEpoch: number
 }
 
-/** One opening of a log; its steps share the state below. */
+/** The state and the steps of one recovery of one log. */
 class Recovery {
   readonly #directory: LogDirectory
   readonly #config: LogConfig
   readonly #state: DurableLogState
   readonly #contents: CatalogContents
-  /** The entries of `contents` that are valid for the present files. */
+  /** The entries of `contents` that are valid for the current files. */
   #known: ValidEntries
   readonly #clean: boolean
   readonly #maxLeaderEpoch: number
   #checkpoint: Checkpoint | undefined
   #segments: Segment[] = []
-  /** Segments that were read, because the catalog does not have them as closed. Their bytes may not be durable yet. */
+  /** Segments that recovery has scanned. They may hold unflushed bytes, so recovery flushes them at its end. */
   readonly #scanned = new Set<Segment>()
-  /** File sizes by base offset. Empty when all files are read anyway. */
+  /** File sizes by base offset. Empty if there is no checkpoint, because all files are scanned then. */
   #sizes: ReadonlyMap<number, number> = new Map()
-  /** A file differs from its entry in the catalog. */
+  /** True if a segment file differs from its entry in the index database. */
   #differsFromCatalog = false
   readonly #epochs: LeaderEpochs
   #epochsChanged = false
-  /** The producer state at the present position of the scan; undefined after batches were skipped. */
+  /** The producer state at the current position of the scan; undefined after batches were skipped. */
   #producers: ProducerState | undefined
   #scanning = false
   #damage: Damage | undefined
-  /** Why the log is corrupt wherever its damage lies: records are missing without a trace, or the metadata are older than the log. */
+  /** If set, the reason why the log is corrupt and not merely torn: flushed records are missing, or the metadata is older than the log. */
   #lossReason: string | undefined
 
   constructor(directory: LogDirectory, config: LogConfig, o: LoadedLog & RecoveryOptions) {
@@ -123,7 +128,7 @@ class Recovery {
 
   // ------------------------------------------------------------------------------------------------------------------------------ trust
 
-  /** After an orderly close the files are not read, provided that the catalog has each of them with the right size. */
+  /** The fast path after a clean shutdown: skips the scan if each file has its recorded size. @returns undefined if a scan is needed */
   async trust(): Promise<RecoveredLog | undefined> {
     if (!this.#clean) return undefined
     const isOfFirstRelease = this.#state.edition === undefined && this.#contents.checkpoint?.edition === UNKNOWN
@@ -159,8 +164,8 @@ class Recovery {
   }
 
   /**
-   * Whether there are segments after the checkpoint, because the catalog is older than the files. The next segment begins where the log
-   * ended then. In an empty log it may begin before that, because a follower appends whole batches.
+   * Whether the log continues past the checkpoint, which means that the checkpoint is stale. A later segment would be named after the
+   * checkpoint's offset. If the log was empty, any segment file counts, because a follower's first batch may start below that offset.
    */
   async #continuesPast({ nextOffset, position }: Checkpoint, hasClosed: boolean): Promise<boolean> {
     if (nextOffset < this.#state.localStartOffset) return true
@@ -187,7 +192,7 @@ class Recovery {
     return sizes
   }
 
-  /** -1: there is no such file. */
+  /** The file's size in bytes; -1 if the file does not exist. */
   async #fileSize({ path }: { readonly path: string }): Promise<number> {
     try {
       return await this.#directory.disk.size(path)
@@ -234,7 +239,7 @@ class Recovery {
     return this.#judge(names.length === 0)
   }
 
-  /** Returns the names of the files in this log's folder; none without a folder of this log. */
+  /** Finishes interrupted compaction swaps, and returns the log's file names. Returns none if the folder is missing or not this log's. */
   async #openFolder(): Promise<readonly string[]> {
     const directory = this.#directory
     const found = await directory.identify()
@@ -248,7 +253,7 @@ class Recovery {
     return []
   }
 
-  /** Sets aside a folder in the log's folder. If it has the name of a segment, the records of that segment are lost. */
+  /** Moves an unexpected subfolder to `logs/set-aside`. If it has a segment's name, that segment's records count as lost. */
   async #setAsideFolder(name: string): Promise<void> {
     const to = await this.#directory.setAside.moveDirectory(`${this.#directory.path}/${name}`)
     this.#directory.logger.log('warn', 'set aside a folder in a log', { ...this.#directory.name, folder: name, to })
@@ -263,8 +268,9 @@ class Recovery {
   }
 
   /**
-   * A closed segment is not read if the next one begins where the catalog says that it ends. If not, it was appended to after the catalog's
-   * last durable write (this happens when an opening finds the next file lost). Then the catalog says from where on to read.
+   * Scans as much of the segment as needed. A closed segment before the checkpoint is skipped if its recorded size matches the file, and
+   * its recorded end offset matches the next segment. Otherwise the scan starts at the recorded size: the segment may have become active
+   * again after an earlier recovery found the next file lost.
    */
   async #openSegment(segment: Segment, closed: ClosedSegment | undefined, nextBase: number | undefined): Promise<void> {
     const checkpoint = this.#checkpoint
@@ -285,7 +291,7 @@ class Recovery {
     const isShort = knownBytes > fileSize
     const from = isShort ? 0 : knownBytes
     if (known !== undefined && from > 0) segment.restore({ ...known, indexedFrom: from })
-    // Skipped batches are missing in the producer state.
+    // The scan skips the start of this segment, so its producer state would be incomplete. The state is rebuilt afterwards.
     if (this.#scanning && from > 0) this.#producers = undefined
     this.#startReplay(segment.endOffset)
     let hasUnknownAborts = false
@@ -321,8 +327,10 @@ class Recovery {
   }
 
   /**
-   * The checksum does not cover the leader epoch, so it is compared with `meta`, the metadata log and the next batch. An epoch later than
-   * all known ones may have begun here before `meta` was written; then the next batch has no earlier epoch.
+   * Checks a batch's leader epoch, which the checksum does not cover. It must match the stored epoch for that offset, or be a plausible new
+   * epoch that was not stored before the crash.
+   * Example: the latest stored epoch is 4, and the partition's epoch in the metadata is 6. A batch with epoch 5 is accepted, unless the
+   * next batch goes back to 4. A batch with epoch 7 is rejected.
    */
   #epochFault(b: Buffer, p: number): string | undefined {
     const epoch = batch.leaderEpoch(b, p)
@@ -339,7 +347,7 @@ class Recovery {
     return `${fault}, expected ${known}`
   }
 
-  /** Batches below the local start may be deleted ones, whose epochs are not kept. */
+  /** Adds the batch's leader epoch if it is missing. Batches below the local start offset are skipped: their epochs may be deleted. */
   #noteEpoch(b: Buffer, p: number): void {
     const { localStartOffset } = this.#state
     if (batch.lastOffset(b, p) < localStartOffset) return
@@ -348,7 +356,7 @@ class Recovery {
     if (epoch >= 0 && this.#epochs.epochAt(offset) !== epoch && this.#epochs.assign(epoch, offset)) this.#epochsChanged = true
   }
 
-  /** The scan updates the producer state if the state at its first offset is known. */
+  /** Loads the producer state for the offset at which the scan starts, if it is known. The scan then applies each batch to it. */
   #startReplay(offset: number): void {
     if (this.#scanning) return
     this.#scanning = true
@@ -389,7 +397,7 @@ class Recovery {
     return this.#finish(this.#state.marks.has('damaged') ? 'corrupt' : verdict)
   }
 
-  /** Marks are set in memory first: if a full disk makes the opening fail, the caller must still know them. */
+  /** Flags the log as damaged. The flag is set in memory first, so that the caller sees it even if a full disk fails the write. */
   async #markDamaged(): Promise<void> {
     this.#state.marks.add('damaged')
     this.#checkpoint = undefined
@@ -407,7 +415,7 @@ class Recovery {
     return Math.max(this.#state.localStartOffset, this.#damage?.offset ?? this.#segments.at(-1)?.endOffset ?? 0)
   }
 
-  /** The log ends below its last high watermark, or whole batches may lie in or behind the damage. */
+  /** Whether acknowledged records may be lost: the log ends below its stored high watermark, or the damaged tail may hold whole batches. */
   async #mayLackAcknowledged(): Promise<boolean> {
     if (this.#endOffset < this.#highWatermark) return true
     const damage = this.#damage
@@ -419,7 +427,7 @@ class Recovery {
     return false
   }
 
-  /** The last high watermark that this replica knew, if the log still has the record before it; else 0. */
+  /** The stored high watermark. It is 0 if none is stored, or if its leader epoch shows that the log was truncated since. */
   get #highWatermark(): number {
     const { highWatermark } = this.#state
     return highWatermark !== undefined && this.#epochs.epochAt(highWatermark.offset - 1) === highWatermark.leaderEpoch
@@ -433,7 +441,7 @@ class Recovery {
   }
 
   #isTorn(damage: Damage, tailBytes: number): boolean {
-    // The damage was found before, by a read or by an opening that a crash interrupted, and the bytes were not set aside yet.
+    // A read or an interrupted recovery has already flagged this log as damaged, so this is not a torn write.
     if (this.#state.marks.has('damaged')) return false
     if (this.#clean || this.#lossReason !== undefined || damage.offset < this.#flushedTo) return false
     return this.#state.marks.has('loose') || tailBytes <= Math.max(UNFLUSHED_WINDOW_BYTES, this.#config.maxMessageBytes)
@@ -445,7 +453,7 @@ class Recovery {
     return bytes
   }
 
-  /** Cuts the log before the damage. @param o.keepsRest  the bytes from there on go to `set-aside` first */
+  /** Truncates the log at the damage. @param o.keepsRest  whether the removed bytes are saved in `logs/set-aside` */
   async #truncate({ segment, position, offset }: Damage, o: { readonly keepsRest: boolean }): Promise<void> {
     const directory = this.#directory
     const folder = o.keepsRest ? await directory.setAside.copyEnd(directory.folderName, [segment], position) : undefined
@@ -472,7 +480,7 @@ class Recovery {
 
   // ----------------------------------------------------------------------------------------------------------------------------- finish
 
-  /** The files are in order now: makes them durable, and updates everything that depends on the log's end. */
+  /** The last step of a scan: removes empty segments, flushes the scanned files, and trims the leader epochs to the log end offset. */
   async #finish(verdict: Verdict): Promise<RecoveredLog> {
     const { localStartOffset } = this.#state
     const last = this.#segments.at(-1)
@@ -483,7 +491,7 @@ class Recovery {
     if (!beyondStart) this.#producers = new ProducerState()
     const endOffset = kept.at(-1)?.endOffset ?? localStartOffset
     for (const segment of kept) if (this.#scanned.has(segment)) await segment.use(flushFile)
-    // File names as well: those of new files, and the removal of others.
+    // Sync the folder too, so that file creations and deletions are durable.
     if (this.#directory.exists) await this.#directory.syncDirectory(kept.length > 0 && !this.#state.marks.has('created'))
     for (const segment of kept) await segment.close()
     // An epoch that begins exactly at the end stays, although it has no records yet.
@@ -535,8 +543,8 @@ class Recovery {
 }
 
 /**
- * The entries that the first release wrote at its last close, with only the newest producer state. They are valid if they match the
- * existing files exactly.
+ * Returns the index entries that Ottla's first release wrote at shutdown, with only the newest producer snapshot. These entries have no
+ * edition, so the caller must check that they match the files exactly.
  */
 function firstReleaseEntries(contents: CatalogContents): ValidEntries {
   const known = entriesValidFor(UNKNOWN, contents)

@@ -1,20 +1,21 @@
-// Tells the end of a log that a crash left unfinished from one that may hold acknowledged records.
-// A crash leaves a batch that the file ends in, zeros, or bytes that are no batch. A flipped bit leaves a batch of full length, and intact
-// ones behind it. A power cut can leave that too, because unflushed pages reach the disk in any order, so nothing proves which it was.
+// Decides whether the damaged tail of a log is only an unfinished write, or may hold acknowledged records.
+// - An unfinished write leaves a partial batch, zeros or garbage. Such a tail can be deleted.
+// - A flipped bit leaves a batch of full length, perhaps followed by intact batches. A power cut can leave the same, because unflushed
+//   pages reach the disk in any order. The two cannot be told apart, so such a tail is kept for the operator.
 
 import type { DiskFile } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from '../../protocol/batch.ts'
 import { findHeader } from '../batches/walk.ts'
 
-/** The offsets of one segment differ by less. */
+/** Two offsets in the same segment differ by less than this. */
 const MAX_OFFSET_DELTA = 2 ** 31
-/** The checksum of a batch whose length is damaged is tried up to this size. */
+/** The largest tail that is read to test for a damaged length field. A larger tail with a plausible header counts as a batch. */
 const MAX_GUESSED_BYTES = 128 * 1024 * 1024
 
 /**
- * Whether a batch of full length may stand in the file at or after the damage. When in doubt, the answer is yes.
- * @param damage  its position, and the offset that was expected there
+ * Whether the file may hold a full-length batch at or after the damage. Returns true when in doubt.
+ * @param damage  the byte position of the damage, and the offset that was expected there
  */
 export async function mayHoldBatch(file: DiskFile, damage: { readonly position: number; readonly offset: number }): Promise<boolean> {
   if (await isDamagedBatch(file, damage)) return true
@@ -30,7 +31,7 @@ async function isDamagedBatch(file: DiskFile, { position, offset }: { position: 
   const isBatch = batch.magic(header, 0) === BATCH_MAGIC || batch.baseOffset(header, 0) === offset
   if (!isBatch || left > MAX_GUESSED_BYTES) return isBatch
   if (size >= BATCH_HEADER_BYTES && size <= left) return true
-  // The length itself may be damaged. Then the checksum fits the rest of the file.
+  // Perhaps only the length field is damaged. Treat the rest of the file as one batch, and see whether its checksum matches.
   const rest = await file.read(position, left)
   batch.setLength(rest, 0, left - batch.LOG_OVERHEAD)
   return batch.crcIsValid(rest, 0)

@@ -1,5 +1,5 @@
-// Removes records at a log's end: those that the leader does not have (KIP-101), or all of them when the leader has nothing so old any
-// more. Each function runs alone in the log, and nothing may be appended meanwhile. Recovery finishes a cut that a crash interrupted.
+// Truncates a log: to the offset where it diverges from the leader (KIP-101), or fully if it ends below the leader's log start offset.
+// Callers hold the log's lock, and must not append meanwhile. Recovery handles a truncation that a crash interrupted.
 
 import { type EnvError, isFullDisk } from '../../env/env.ts'
 import { flushFile } from '../../env/files.ts'
@@ -18,15 +18,18 @@ import { type LogState, replaceProducers } from '../state/state.ts'
 import { changeEpochs, epochsStored } from '../state/stored-epochs.ts'
 
 /**
- * The log ends at `upTo`, or before the batch that holds it. It becomes empty when compaction removed records below `upTo` in favour of
- * newer ones that are cut off now (after an unclean election): no replica ever had such a log, so all of it is fetched again.
+ * Truncates the log to `upTo`, or to the start of the batch that holds `upTo`.
+ *
+ * Truncating into the compacted part, after an unclean election, empties the log. Example: key K was written at offsets 3 and 8, and
+ * compaction removed offset 3. Truncating to 6 would leave no value for K, although the new leader still has offset 3. So the follower
+ * fetches the whole log again.
  */
 export async function truncateLog(log: LogState, upTo: number): Promise<void> {
   const { directory, checkpoints, localStartOffset } = log
   const offset = truncationOffset(log, upTo)
   if (offset >= log.logEndOffset) {
-    // An epoch that begins at the end has no records. If the leader does not know this epoch, asking about it again would never lead
-    // further.
+    // No records are removed, but an empty epoch at the log's end must go. If the leader does not know that epoch, the follower would
+    // otherwise be told to truncate again and again.
     changeEpochs(log, epochs => epochs.truncateFromEnd(log.logEndOffset))
     return epochsStored(log)
   }
@@ -36,7 +39,7 @@ export async function truncateLog(log: LogState, upTo: number): Promise<void> {
   const segment = segments[at]!
   const point = await findTruncationPoint(segment, offset)
   const producers = await producersAt(log, point.endOffset)
-  // The log is empty when all records that stay lie below its start.
+  // If all remaining records are below the local start offset, the log becomes empty.
   const endOffset = Math.max(point.endOffset, localStartOffset)
   const kept = point.endOffset < endOffset ? [] : segments.slice(0, point.position > 0 ? at + 1 : at)
   const removed = segments.slice(kept.length).reverse()
@@ -56,15 +59,15 @@ export async function truncateLog(log: LogState, upTo: number): Promise<void> {
       await flushFile(file)
     })
   }
-  // Last, because a crash before this point brings back records that need their epochs. Durable before the next append, because recovery
-  // compares batches with it.
+  // The epochs are truncated last, because a crash before this point can bring back records that need them. They must be durable before the
+  // next append, because recovery checks each batch against them.
   changeEpochs(log, epochs => epochs.truncateFromEnd(endOffset))
   await epochsStored(log)
 }
 
 /**
- * Copies the records that `truncateLog` would remove into a folder of their own. The log itself stays as it is.
- * @returns the folder, which only an operator deletes; or the error of a full disk, and nothing is kept
+ * Copies the records that `truncateLog` would remove to `logs/set-aside`. The log itself does not change.
+ * @returns the folder of the copy. If the disk is full, returns the error and leaves no partial copy
  */
 export async function setAsideTail(log: LogState, upTo: number): Promise<string | EnvError> {
   const { directory, segments } = log
@@ -80,7 +83,7 @@ export async function setAsideTail(log: LogState, upTo: number): Promise<string 
   }
 }
 
-/** Moves all segments into this folder of `set-aside`, the last one first. The log is then empty, and begins at offset 0. */
+/** Moves all segments, newest first, into the folder `to` under `logs/set-aside`. The log is then empty, and starts at offset 0. */
 export async function setAsideLog(log: LogState, to: string): Promise<void> {
   const { directory, segments } = log
   await drainWrites(log)
@@ -94,13 +97,13 @@ export async function setAsideLog(log: LogState, to: string): Promise<void> {
   await emptyLog(log, 0)
 }
 
-/** The log becomes empty and begins at `offset`: after its end, or, when it holds no records, also before it. */
+/** Empties the log and restarts it at `offset`. The offset may be below the log end offset only if the log holds no records. */
 export async function emptyLog(log: LogState, offset: number): Promise<void> {
   const { directory, checkpoints, segments, localStartOffset, logEndOffset } = log
   const goesBack = offset < logEndOffset
   assert(!goesBack || localStartOffset === logEndOffset, `cannot restart the log at ${offset}: it has records up to ${logEndOffset}`)
   await drainWrites(log)
-  // First: files that a crash leaves behind then lie below the log start, and the next open deletes them.
+  // Store the new start offset first. Files that a crash leaves behind are then below it, and recovery deletes them.
   if (!goesBack) await directory.durable.setLogStartOffset(offset)
   log.logStartOffset = log.localStartOffset = offset
   resetState(log, { segments: [], logEndOffset: offset, producers: new ProducerState() })
@@ -119,25 +122,26 @@ async function removeFiles({ directory, checkpoints }: LogState, segments: reado
   await directory.disk.syncDirectory(directory.path)
 }
 
-/** Where a log begins, and what it must know of the records before its local start. */
+/** The state that a follower needs to start at a local start offset, without fetching the remote records before it. */
 export interface LocalStart extends LogStart {
   /** The epochs of the remote records, ascending. */
   readonly epochs: readonly EpochEntry[]
-  /** The producers of all records before the local start (../producers/producer-snapshot.ts). */
+  /** The encoded producer snapshot at the local start offset (../producers/producer-snapshot.ts). */
   readonly producers: Buffer
 }
 
 /**
- * The log becomes empty and begins as `start` says, before or after its present start. The records go first, and then one write to `meta`
- * changes the rest. So after a crash the log never starts later than before or than `start`: as a leader it would make the other replicas
- * delete their remote records.
+ * Empties the log, and restarts it with the offsets, leader epochs and producer state in `start`.
+ * The records are removed first, and then one atomic write stores the offsets and epochs. So a crash leaves the old or the new log start
+ * offset, never a higher one. Example: `start` has log start 0 and local start 500. If a crash could leave log start 500, this replica
+ * might later become leader and make all replicas delete the remote records 0-499.
  */
 export async function restartLog(log: LogState, start: LocalStart): Promise<void> {
   const { directory, checkpoints } = log
   const { logStartOffset, localStartOffset: offset, epochs } = start
   await truncateLog(log, log.localStartOffset)
   await drainWrites(log)
-  // Segments that the cut has left hold no record from the local start on.
+  // Any segments that remain after the truncation hold only records below the local start offset.
   const { segments } = log
   resetState(log, { segments: [], logEndOffset: log.logEndOffset, producers: log.producers })
   checkpoints.drop(segments)

@@ -1,30 +1,30 @@
-// The blocks of remote segments that a node holds in memory, for all its logs. Blocks that are being loaded count too, so the budget also
-// limits the requests to the store.
-// A block that its reader has not finished is kept for HOLD_MS, and further loads wait in order. So many readers take turns, and do not
-// evict each other's blocks before they are read.
+// A node-wide cache for blocks of remote segments. Blocks that are still loading count towards its size, so the size also limits concurrent
+// requests to the remote store.
+// A block that is not fully read cannot be evicted for HOLD_MS, and new loads queue for memory. This keeps many readers from evicting each
+// other's blocks before they are read.
 
 import type { Clock, Timer } from '../../env/env.ts'
 import type { AbortedTransaction } from '../segments/aborted-index.ts'
 import type { BlockPlace } from './blocks.ts'
 
-/** The time in which a consumer comes back for more, unless it is slow or gone. */
+/** How long a block that is not fully read is protected from eviction. An active consumer fetches again within this time. */
 const HOLD_MS = 2000
 /** A block counts for at least this much, so that the list of blocks stays short. */
 const LEAST_BYTES = 64 * 1024
 
 export interface Block {
   readonly startOffset: number
-  /** Exclusive. */
+  /** End of the block's offset range, exclusive. */
   readonly endOffset: number
-  /** Whole batches, checked. */
+  /** Whole batches, whose checksums have been verified. */
   readonly bytes: Buffer
   /** The offset after the last batch. Below `endOffset` only if compaction has removed records. */
   readonly nextOffset: number
-  /** The aborted transactions that may have records in it, in the order in which they begin. */
+  /** The aborted transactions that may have records in this block, ordered by first offset. */
   readonly aborted: readonly AbortedTransaction[]
 }
 
-/** A log, by identity. */
+/** The log that a block belongs to. It is only compared by identity. */
 type Owner = object
 
 interface Entry {
@@ -32,9 +32,9 @@ interface Entry {
   readonly place: BlockPlace
   readonly sizeBytes: number
   readonly loaded: Promise<Block>
-  /** Lets the load begin. */
+  /** Starts the load. It is called once the cache has memory for the block. */
   readonly admit: () => void
-  /** Undefined until it is loaded. */
+  /** Undefined until the load has finished. */
   block: Block | undefined
   heldUntilMs: number
 }
@@ -42,7 +42,7 @@ interface Entry {
 export class BlockCache {
   readonly maxBytes: number
   readonly #clock: Clock
-  /** Loaded or being loaded; the one that was used longest ago first. */
+  /** Blocks that are loaded or loading, least recently used first. */
   readonly #entries = new Set<Entry>()
   /** Loads that wait for memory, in order. */
   readonly #waiting = new Set<Entry>()
@@ -54,12 +54,12 @@ export class BlockCache {
     this.maxBytes = maxBytes
   }
 
-  /** At most `maxBytes`, or the size of a single larger block. */
+  /** Bytes in use. They exceed `maxBytes` only if the cache holds a single block that is larger. */
   get sizeBytes(): number {
     return this.#sizeBytes
   }
 
-  /** Whether blocks may be loaded before they are asked for: no load waits, and half of the memory is not needed. */
+  /** Whether there is memory for prefetching: no load is queued, and more than half of the cache is free or evictable. */
   get hasSpare(): boolean {
     const now = this.#clock.now()
     let heldBytes = 0
@@ -67,12 +67,12 @@ export class BlockCache {
     return this.#waiting.size === 0 && heldBytes < this.maxBytes / 2
   }
 
-  /** The loaded block with this offset. */
+  /** Returns the cached block that contains `offset`, if it has finished loading. */
   find(owner: Owner, offset: number): Block | undefined {
     return entryIn(this.#entries, owner, offset)?.block
   }
 
-  /** A reader has taken the records of this block before `nextOffset`. */
+  /** Records a read of the block up to `nextOffset`. A fully read block can be evicted at once, any other after HOLD_MS. */
   noteRead(block: Block, nextOffset: number): void {
     const entry = [...this.#entries].find(each => each.block === block)
     if (entry === undefined) return
@@ -100,7 +100,7 @@ export class BlockCache {
     return loaded
   }
 
-  /** Frees the loaded blocks of a log that is closed. Its waiting loads begin at once, because they fail without a request. */
+  /** Frees the blocks of a closed log. Its queued loads are started, so that they fail at once without contacting the store. */
   drop(owner: Owner): void {
     for (const entry of this.#entries) if (entry.owner === owner && entry.block !== undefined) this.#remove(entry)
     for (const entry of this.#waiting) if (entry.owner === owner && this.#waiting.delete(entry)) entry.admit()
@@ -139,7 +139,7 @@ export class BlockCache {
     return fits()
   }
 
-  /** While all blocks are being loaded there is no timer: the end of a load calls `#admit`. */
+  /** Sets a timer for when the first block becomes evictable. If all blocks are still loading, the end of a load calls `#admit` instead. */
   #awaitSpace(): void {
     const dueMs = Math.min(...[...this.#entries].map(({ heldUntilMs }) => heldUntilMs))
     if (Number.isFinite(dueMs)) this.#timer = this.#clock.setTimer(Math.max(1, dueMs - this.#clock.now()), () => this.#admit())

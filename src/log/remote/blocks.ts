@@ -1,5 +1,5 @@
-// A remote segment is read in blocks: runs of whole batches between two entries of its index. A core: no I/O, no clock.
-// The blocks of a segment are the same for every reader, so readers share them, and no byte is requested twice.
+// A remote segment is read in blocks: runs of whole batches between two entries of its index. Block boundaries are the same for every
+// reader, so readers can share cached blocks. This file does no I/O.
 
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
@@ -10,7 +10,7 @@ export interface BlockPlace {
   readonly position: number
   readonly sizeBytes: number
   readonly startOffset: number
-  /** Exclusive. */
+  /** End of the block's offset range, exclusive. */
   readonly endOffset: number
 }
 
@@ -32,9 +32,10 @@ export function blockAt(segment: SegmentBounds, index: readonly BatchPosition[],
 }
 
 /**
- * Checks the bytes of a block, because a store may damage them. The checksum of a batch covers neither its leader epoch nor its offset.
- * Offsets may be missing if the topic was compacted once, and batches may lie outside of the block's offsets. A damaged offset causes both.
- * @returns the batches within the block's offsets, or the fault
+ * Verifies a block from the remote store, including leader epochs and offsets, which the batch checksum does not cover.
+ * An offset gap alone is valid (compaction), and so is a batch outside the block's range. Both together indicate a damaged base offset.
+ * Example: in a block for offsets 0-19, a flipped bit turns the batch 10-19 into 74-83.
+ * @returns the batches within the block's offset range, or a description of the damage
  */
 export function checkBlock(bytes: Buffer, place: BlockPlace, epochs: { epochAt(offset: number): number }): Buffer | string {
   if (bytes.length !== place.sizeBytes) return `read ${bytes.length} bytes at position ${place.position}, expected ${place.sizeBytes}`

@@ -1,6 +1,6 @@
 // Counts the requests of a node to the remote store, for metrics.
 
-/** fetch: records and descriptions for readers. copy: closed segments. */
+/** 'fetch' counts downloads of records and segment indexes. 'copy' counts uploads of closed segments. */
 export type Direction = 'fetch' | 'copy'
 
 export interface RequestCounts {
@@ -12,11 +12,11 @@ export interface RequestCounts {
 export type Counts = Readonly<Record<Direction, RequestCounts>>
 
 export class RemoteCounts {
-  /** Since the node began, deleted topics included. */
+  /** Totals since the node started, including deleted topics. */
   readonly all: Counts = noCounts()
   readonly byTopic = new Map<string, Counts>()
 
-  /** @param bytes  of records; undefined: the request failed */
+  /** Counts one request. @param bytes  the record bytes transferred; undefined if the request failed */
   note(direction: Direction, topic: string, bytes: number | undefined): void {
     const own = this.byTopic.get(topic) ?? noCounts()
     this.byTopic.set(topic, own)

@@ -1,7 +1,7 @@
-// The part of one log that lies before its local start, in remote segments (KIP-405): reads, and how far the copies reach.
-// - The log alone says which offsets exist. If the source cannot give one of them, the error is KAFKA_STORAGE_ERROR, and clients ask
-//   again. They are never told that the offset is out of range, and never get a later record in its place.
-// - Fetch requests do not wait inside a read. They call `prepare`, go on with their other partitions, and read when the block is in memory.
+// The remote tier of one log (KIP-405): reads below the local start offset, and tracks how much of the log has been uploaded.
+// - Only the log's own start offset decides which offsets exist. If the remote store cannot supply one, clients get KAFKA_STORAGE_ERROR and
+//   retry. They never get OFFSET_OUT_OF_RANGE, or a later record instead.
+// - Fetch requests do not block on the store. They call `prepare`, serve their other partitions, and read once the block is in memory.
 
 import { type Env, EnvError } from '../../env/env.ts'
 import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
@@ -16,21 +16,21 @@ import { type BlockPlace, blockAt, checkBlock } from './blocks.ts'
 import type { RemoteSegment, RemoteSource, SegmentDescription, SourcedLog } from './source.ts'
 import { firstAtOrAfter, maxTimestampWithin } from './time-lookup.ts'
 
-/** Blocks that are loaded ahead of a reader. */
+/** Number of blocks that are prefetched for a reader. */
 const AHEAD_COUNT = 3
-/** Loads of one log for readers at different offsets. Further readers wait for one of them to end. */
+/** Maximum of concurrent block loads for one log. Further readers wait until one of the loads ends. */
 const MAX_LOADS = 16
-/** For so long readers get the error of a load, and the store is not asked again. */
+/** A failed load is cached for this long: readers get its error without a new request to the store. */
 const FAILURE_MS = 1000
 const WARNING_PAUSE_MS = 60_000
-/** Bytes are copied if they would keep more than this many times their size in memory. */
+/** A result is copied if its underlying buffer is more than this many times larger, so that it does not pin that buffer. */
 const MAX_HELD_PER_BYTE = 4
 
-/** The log that a remote log belongs to. */
+/** The view of the partition's local log that RemoteLog needs. */
 export interface LocalLog extends SourcedLog {
   readonly topic: string
   readonly epochs: LeaderEpochs
-  /** As `abortedWithin`, for the transactions whose marker is on the disk. */
+  /** Returns the aborted transactions that overlap the range and whose marker is in a local segment. */
   locallyAborted(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]>
 }
 
@@ -43,23 +43,23 @@ export interface SharedRemoteResources {
   read(topic: string, segment: RemoteSegment, place: BlockPlace): Promise<Buffer>
 }
 
-/** A block that a reader waits for. */
+/** A block download in progress, which a reader can wait for. */
 export interface RemoteLoad {
-  /** Calls `onDone` when the load ends, with or without success. @returns stops listening */
+  /** Calls `onDone` when the load succeeds or fails. @returns a function that cancels the callback */
   wait(onDone: () => void): () => void
 }
 
 export class RemoteLog {
   readonly log: LocalLog
   readonly #shared: SharedRemoteResources
-  /** By the offset that was asked for. */
+  /** Loads in progress, by requested offset. */
   readonly #loads = new Map<number, RemoteLoad>()
   readonly #failures = new Map<number, { readonly error: KafkaError; readonly untilMs: number }>()
-  /** Blocks behind which the next ones were loaded. */
+  /** Blocks that have already triggered a prefetch of the blocks after them. */
   readonly #prefetchedAfter = new WeakSet<Block>()
-  /** The stable offset of the last segment, as `refresh` has found it. */
+  /** The last stable offset at the end of the newest remote segment, and that segment's key. Set by `refresh`. */
   #stable: { readonly key: string; readonly offset: number } | undefined
-  /** `refresh` has seen the copies of the local records below this offset in the store. */
+  /** `refresh` has verified that the remote store holds the local records below this offset. */
   #verifiedOffset = 0
   #quietUntilMs = 0
   #isClosed = false
@@ -74,27 +74,28 @@ export class RemoteLog {
     this.#shared.blocks.drop(this)
   }
 
-  // -------------------------------------------------------------------------------------------------------------------------- the copies
+  // -------------------------------------------------------------------------------------------------------------------------- -- uploads
 
-  /** The copies that reach beyond the log start, oldest first. The last ones may hold records that are on the disk too. */
+  /** The remote segments that end after the log start offset, oldest first. The newest ones may overlap the local segments. */
   get segments(): readonly RemoteSegment[] {
     const { log } = this
     return this.#shared.source.find(log)?.segments.filter(({ endOffset }) => endOffset > log.logStartOffset) ?? []
   }
 
-  /** The offset before which an earlier leader has deleted the records; 0 if that is not known. */
+  /** The log start offset that a leader has recorded in the remote store; 0 if unknown. */
   get deletedOffset(): number {
     return this.#shared.source.find(this.log)?.logStartOffset ?? 0
   }
 
-  /** The first offset that is not copied. */
+  /** The first offset that has not been copied to the remote store. */
   get copiedOffset(): number {
     return this.#lastCopy?.endOffset ?? this.log.localStartOffset
   }
 
   /**
-   * Records below may leave the disk: they are copied, and so are the markers of their transactions. So no reader of remote records
-   * depends on the local index, which may be lost. It moves forward only by `refresh`.
+   * Records below this offset may be deleted locally: both they and their transaction markers are in the remote store. So remote reads
+   * never depend on the local transaction index, which may be lost. Only `refresh` advances this offset.
+   * Example: offsets 0-99 are uploaded, but a transaction that starts at 80 has its marker at 120. The result is at most 80.
    */
   get archivedOffset(): number {
     const { localStartOffset } = this.log
@@ -107,13 +108,13 @@ export class RemoteLog {
     )
   }
 
-  /** Brings `archivedOffset` up to the newest copy. It stays as it is while the store is away. */
+  /** Verifies newly uploaded segments, and advances `archivedOffset`. The offset does not advance while the store is unreachable. */
   async refresh(): Promise<void> {
     const last = this.#lastCopy
     if (last === undefined) return
     try {
       if (last.key !== this.#stable?.key) this.#stable = { key: last.key, offset: (await this.describe(last)).stableOffset }
-      // After a cut of the log, other copies take the place of those that were seen.
+      // After a truncation, new uploads replace segments that were already verified, and must be verified too.
       this.#verifiedOffset = Math.min(this.#verifiedOffset, last.endOffset)
       for (const segment of this.segments.filter(
         ({ endOffset }) => endOffset > Math.max(this.#verifiedOffset, this.log.localStartOffset),
@@ -126,7 +127,7 @@ export class RemoteLog {
     }
   }
 
-  /** Undefined unless the copies hold the first local record. */
+  /** The newest remote segment. Undefined unless a remote segment contains the local start offset. */
   get #lastCopy(): RemoteSegment | undefined {
     const { segments } = this
     return holderOf(segments, this.log.localStartOffset) === undefined ? undefined : segments.at(-1)
@@ -135,8 +136,8 @@ export class RemoteLog {
   // ------------------------------------------------------------------------------------------------------------------------------- read
 
   /**
-   * Begins to load the records at this offset.
-   * @returns undefined if `read` and `abortedWithin` need no store now; else the load, or the error of a recent one
+   * Starts to load the block that contains `offset`.
+   * @returns undefined if the records can be read now; otherwise the load to wait for, or the error of a load that just failed
    */
   prepare(offset: number): RemoteLoad | KafkaError | undefined {
     const { blocks, env } = this.#shared
@@ -172,8 +173,8 @@ export class RemoteLog {
   }
 
   /**
-   * Whole batches of one block, without a promise if it is in memory. If compaction has removed the rest of the block, there are none, and
-   * `nextOffset` is the block's end.
+   * Reads whole batches from one block, synchronously if the block is cached. If compaction has removed the rest of the block, the slice is
+   * empty, and its `nextOffset` is the block's end offset.
    * @throws KafkaError KAFKA_STORAGE_ERROR
    */
   read(o: ReadBounds): LogSlice | Promise<LogSlice> {
@@ -191,7 +192,7 @@ export class RemoteLog {
     return { chunks: [isSmall ? Buffer.from(bytes) : bytes], sizeBytes: bytes.length, nextOffset }
   }
 
-  /** Errors are left to the reader's own load of that block. */
+  /** Prefetches the blocks after `block`. Errors are ignored here: the reader gets them when it loads the block itself. */
   async #readAhead(block: Block): Promise<void> {
     this.#prefetchedAfter.add(block)
     try {
@@ -204,7 +205,7 @@ export class RemoteLog {
     } catch {}
   }
 
-  /** As PartitionLog.abortedWithin, for a range that begins before the local start. */
+  /** As PartitionLog.abortedWithin, for a range that begins before the local start offset. */
   abortedWithin(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]> {
     const block = this.#shared.blocks.find(this, range.startOffset)
     if (block === undefined || block.endOffset < range.endOffset) return this.#findAborted(range)
@@ -221,7 +222,7 @@ export class RemoteLog {
     return maxTimestampWithin(this, range, least)
   }
 
-  /** A marker may lie in a later segment than its records, and at last on the disk. */
+  /** Collects the aborted transactions that overlap the range. Their markers may be in later remote segments, or in local ones. */
   async #findAborted(range: ReadRange): Promise<readonly AbortedTransaction[]> {
     const found = new Map<number, AbortedTransaction>()
     const add = (aborted: readonly AbortedTransaction[], endOffset: number) => {
@@ -244,8 +245,8 @@ export class RemoteLog {
   // ----------------------------------------------------------------------------------------------------------------------------- blocks
 
   /**
-   * A block for a search, which will not come back for it.
-   * @throws KafkaError KAFKA_STORAGE_ERROR, as do the two below
+   * Loads a block for a timestamp lookup. The lookup reads it only once, so it may be evicted right away.
+   * @throws KafkaError KAFKA_STORAGE_ERROR, as do `segmentAt` and `describe`
    */
   async visit(offset: number): Promise<Block> {
     const block = await this.#blockAt(offset)
@@ -275,7 +276,7 @@ export class RemoteLog {
     return { segment, place: blockAt(segment, index, { offset, blockBytes: this.#shared.blockBytes }) }
   }
 
-  /** The block ends at the local start: transactions of later records may still be open. */
+  /** Loads and verifies a block. Records from the local start offset on are left out, because their transactions may still be open. */
   #load(segment: RemoteSegment, place: BlockPlace): Promise<Block> {
     const { log } = this
     const range = { startOffset: place.startOffset, endOffset: Math.min(place.endOffset, log.localStartOffset) }

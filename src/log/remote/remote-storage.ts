@@ -1,5 +1,5 @@
-// The parts of tiered storage that all logs of a node share: the source of remote segments, the memory for their blocks and descriptions,
-// and the counts for metrics. A node without tiered storage does not load this folder.
+// The parts of tiered storage that all logs of a node share: the source of remote segments, the caches for their blocks and indexes, and
+// the counters for metrics. A node without tiered storage never imports these modules.
 
 import type { Env } from '../../env/env.ts'
 import { BlockCache } from './block-cache.ts'
@@ -7,11 +7,11 @@ import { RemoteCounts } from './counts.ts'
 import { type LocalLog, RemoteLog, type SharedRemoteResources } from './remote-log.ts'
 import type { RemoteSegment, RemoteSource, SegmentDescription } from './source.ts'
 
-/** Large enough to hide the latency of a bucket, and small enough for many readers. */
+/** The block size is the cache size divided by `inCache`, within these bounds. Large blocks hide latency; small ones fit more readers. */
 const BLOCK_BYTES = { least: 64 * 1024, most: 2 * 1024 * 1024, inCache: 20 }
-/** Descriptions get one part in this many of the memory. */
+/** The cache of segment descriptions (their indexes) gets 1/8 of the memory, and blocks get the rest. */
 const DESCRIPTIONS_PART = 8
-/** Approximate memory of an entry of a description, and of the description itself. */
+/** Estimated memory of a cached SegmentDescription: bytes per index entry, and fixed overhead. */
 const DESCRIPTION_BYTES = { entry: 64, own: 512 }
 
 export class RemoteStorage implements SharedRemoteResources {
@@ -20,12 +20,12 @@ export class RemoteStorage implements SharedRemoteResources {
   readonly blocks: BlockCache
   readonly blockBytes: number
   readonly counts = new RemoteCounts()
-  /** By the segment's key; the one that was used longest ago first. */
+  /** Cached segment descriptions by segment key, least recently used first. */
   readonly #descriptions = new Map<string, { readonly loaded: Promise<SegmentDescription>; sizeBytes: number }>()
   readonly #maxDescriptionBytes: number
   #descriptionBytes = 0
 
-  /** @param o.maxBytes  memory for blocks and descriptions together */
+  /** @param o.maxBytes  total memory for cached blocks and segment descriptions */
   constructor(env: Pick<Env, 'clock' | 'logger'>, o: { readonly source: RemoteSource; readonly maxBytes: number }) {
     this.env = env
     this.source = o.source

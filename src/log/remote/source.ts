@@ -1,15 +1,15 @@
-// Segments whose bytes are not on this disk. This is all that a log knows of the place that has them, such as an archive.
+// The interface through which a log reads its remote segments. The archive implements it.
 
 import type { Uuid } from '../../util/uuid.ts'
 import type { AbortedTransaction } from '../segments/aborted-index.ts'
 import type { EpochEntry } from '../state/epochs.ts'
 
 export interface RemoteSource {
-  /** True from the start of the node until the source has read which copies it has. Readers wait, and that is no failure. */
+  /** True after startup until the list of remote segments is loaded. Reads get a retriable error meanwhile, and no warning is logged. */
   readonly isLoading?: boolean
   /**
-   * The copies of this log's records, from memory. Copies of another history, which an unclean election has replaced, are left out.
-   * @returns undefined while nothing is known of the partition
+   * Returns the log's remote segments, without I/O. Segments that diverge from the log after an unclean election are left out.
+   * @returns undefined while nothing is known about the partition
    */
   find(log: SourcedLog): RemoteRecords | undefined
 }
@@ -24,35 +24,35 @@ export interface SourcedLog {
 }
 
 export interface RemoteRecords {
-  /** A leader has deleted the records below, so the source may have dropped them. */
+  /** The log start offset that a leader has recorded. The remote store may have deleted the records below it. */
   readonly logStartOffset: number
   /** Oldest first. Each ends where the next one begins, unless segments are lost. */
   readonly segments: readonly RemoteSegment[]
-  /** Records from here on must stay on the disk, even if they have a copy. */
+  /** Records at or after this offset must stay on the local disk, even if they have been uploaded. */
   readonly keptOffset: number
 }
 
-/** Its functions reject with an EnvError if the place is away, or if the segment is missing or damaged. */
+/** A segment in the remote store. Its methods reject with an EnvError if the store is unreachable, or the segment is missing or damaged. */
 export interface RemoteSegment {
-  /** The same key always means the same bytes. */
+  /** Identifies the segment's content: the same key always means the same bytes. */
   readonly key: string
   readonly baseOffset: number
-  /** Exclusive. The bytes may hold batches outside of the two offsets; those do not belong to the log. */
+  /** End offset, exclusive. The stored object may also hold batches outside [baseOffset, endOffset), which are not part of the log. */
   readonly endOffset: number
   readonly sizeBytes: number
-  /** -1 when no record has one. */
+  /** The largest record timestamp in the segment; -1 if no record has a timestamp. */
   readonly maxTimestamp: number
   describe(): Promise<SegmentDescription>
-  /** Reads record batches as they stand in a segment file. */
+  /** Reads a byte range of the segment, in the format of a local segment file. */
   read(position: number, length: number): Promise<Buffer>
-  /** Makes sure that the segment is there, at its full size. */
+  /** Checks that the segment exists in the store and has its full size. */
   probe?(): Promise<void>
-  /** The bytes that `read` gave are not those of the log. */
+  /** Tells the source that bytes returned by `read` failed verification. */
   foundDamaged?(): void
 }
 
 export interface SegmentDescription {
-  /** Some of the batches, in order. */
+  /** The segment's sparse offset and time index, in offset order. */
   readonly index: readonly BatchPosition[]
   /** The aborted transactions whose marker lies in the segment, in the order of their markers. */
   readonly aborted: readonly AbortedTransaction[]

@@ -1,12 +1,12 @@
-// Finds offsets by timestamp before the local start of a log. The rules are those of ../reading/time-lookup.ts. The largest timestamps of
-// the segments and of their index entries lead to the block, so a lookup usually loads one description and one block.
+// Finds offsets by timestamp before the local start offset of a log. The rules are those of ../reading/time-lookup.ts. The largest
+// timestamps of the segments and of their index entries lead to the block, so a lookup usually loads one description and one block.
 
 import * as batch from '../../protocol/batch.ts'
 import { firstInBatch, type OffsetRange, type TimestampedOffset, walkTimestamps } from '../reading/time-lookup.ts'
 import type { RemoteLog } from './remote-log.ts'
 import type { RemoteSegment } from './source.ts'
 
-/** @throws KafkaError KAFKA_STORAGE_ERROR */
+/** Finds the first remote record in the range whose timestamp is at least `timestamp`. @throws KafkaError KAFKA_STORAGE_ERROR */
 export async function firstAtOrAfter(remote: RemoteLog, timestamp: number, range: OffsetRange): Promise<TimestampedOffset | undefined> {
   for (const { segment, within } of partsOf(remote, range)) {
     if (segment.maxTimestamp < timestamp) continue
@@ -25,7 +25,7 @@ export async function maxTimestampWithin(remote: RemoteLog, range: OffsetRange, 
   let max = -1
   for (const { segment, within } of [...partsOf(remote, range)].sort((a, b) => b.segment.maxTimestamp - a.segment.maxTimestamp)) {
     if (segment.maxTimestamp < Math.max(least, max + 1)) break
-    // Only a segment that the range cuts must be read.
+    // A segment that is entirely within the range need not be read: its largest timestamp is known.
     if (within.startOffset === segment.baseOffset && within.endOffset === segment.endOffset) return segment.maxTimestamp
     for await (const bytes of batchesIn(remote, within)) {
       if (batch.maxTimestamp(bytes, 0) <= max) continue
@@ -45,7 +45,7 @@ function maxTimestampFrom(bytes: Buffer, startOffset: number): number {
   return max
 }
 
-/** The segments of the range, each with its part of it. @throws KafkaError KAFKA_STORAGE_ERROR if one is not known */
+/** Splits the range by remote segment. @throws KafkaError KAFKA_STORAGE_ERROR if no known segment covers a part of the range */
 function* partsOf(remote: RemoteLog, range: OffsetRange): Generator<{ segment: RemoteSegment; within: OffsetRange }> {
   const { segments } = remote
   for (let at = 0, startOffset = range.startOffset; startOffset < range.endOffset; at++) {

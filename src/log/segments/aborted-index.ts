@@ -1,36 +1,37 @@
-// The aborted transactions of one segment: those whose marker lies in it. Consumers with read_committed get them with the records, and
-// leave out what they contain. Like the segment's offset index, the entries are in memory, in the index database, or in both.
+// The transaction index of one segment: the aborted transactions whose abort marker is in that segment. read_committed consumers get these
+// entries in fetch responses, and skip the aborted records. Entries are in memory, in the index database, or in both.
 //
-// Invariant: as long as a record of an aborted transaction is in the log, its entry exists. There is no entry without its marker: a client
-// would leave out the producer's later records too.
+// Invariants:
+// - An entry exists as long as the log has a record of its transaction.
+// - No entry outlives its marker. Without the marker, a consumer would also skip the producer's later records.
 
 export interface AbortedTransaction {
   readonly producerId: number
   readonly firstOffset: number
-  /** Offset of its marker. */
+  /** Offset of the abort marker. */
   readonly lastOffset: number
-  /** The last stable offset once the marker was replicated. All markers after this one end transactions that begin there or later. */
+  /** The last stable offset once the marker is replicated. Transactions that end later start at or after this offset. */
   readonly lastStableOffset: number
 }
 
-/** The number of entries of a segment when they must be found in its batches first. */
+/** Used as the count of a segment's aborted transactions when only a scan of its batches can find them. */
 export const UNKNOWN_COUNT = -1
 
-/** The entry for a transaction that its marker has aborted. */
+/** Copies only the fields that an index entry stores. */
 export function abortedFrom({ producerId, firstOffset, lastOffset, lastStableOffset }: AbortedTransaction): AbortedTransaction {
   return { producerId, firstOffset, lastOffset, lastStableOffset }
 }
 
 export class AbortedIndex {
-  /** Those with a marker at or after `#loadedFrom`, in the order of their markers. */
+  /** The entries in memory, ordered by marker offset. Entries with a marker below `#loadedFrom` may be missing. */
   #loaded: AbortedTransaction[] = []
   #loadedFrom = 0
-  /** How many there are before them. */
+  /** Number of older entries that are not in memory, or UNKNOWN_COUNT. */
   #missingCount = 0
-  /** How many, from the first on, are in the index database. */
+  /** The first `#storedCount` entries are already in the index database. */
   #storedCount = 0
 
-  /** UNKNOWN_COUNT: the entries are not known. */
+  /** Number of aborted transactions in the segment, or UNKNOWN_COUNT. */
   get count(): number {
     return this.#missingCount === UNKNOWN_COUNT ? UNKNOWN_COUNT : this.#missingCount + this.#loaded.length
   }
@@ -54,7 +55,7 @@ export class AbortedIndex {
     this.#loaded.push(transaction)
   }
 
-  /** No entry is in memory. @param endOffset  end of the batches that `count` describes */
+  /** Resets the index to `count` stored entries, none of them in memory. All their markers are below `endOffset`. */
   restore({ count, endOffset }: { count: number; endOffset: number }): void {
     this.#loaded = []
     this.#loadedFrom = endOffset
@@ -62,7 +63,7 @@ export class AbortedIndex {
     this.#storedCount = Math.max(count, 0)
   }
 
-  /** Adds the missing entries. @param older  all of the segment; those that are in memory already are ignored */
+  /** Adds the entries that are not in memory yet. @param older  the segment's entries; those already in memory are ignored */
   complete(older: readonly AbortedTransaction[]): void {
     if (this.isComplete) return
     const wasUnknown = this.#missingCount === UNKNOWN_COUNT
@@ -71,21 +72,22 @@ export class AbortedIndex {
     if (wasUnknown) this.#storedCount = 0
   }
 
-  /** Removes the entries whose marker is cut off. */
+  /** Removes the entries whose marker is at or after `endOffset`. */
   truncate(endOffset: number): void {
     while (this.#loaded.length > 0 && this.#loaded.at(-1)!.lastOffset >= endOffset) this.#loaded.pop()
-    // The entries in the database may reach beyond the cut.
+    // The truncation may also affect entries that are only in the database, so their count is no longer known.
     if (this.#missingCount !== 0) this.#missingCount = UNKNOWN_COUNT
     this.#storedCount = Math.min(this.#storedCount, Math.max(this.count, 0))
   }
 
-  /** Forgets which entries are in the database. */
+  /** Marks the entries in memory as not stored, so that they are written to the database again. */
   markUnstored(): void {
     this.#storedCount = Math.max(this.#missingCount, 0)
   }
 
   /**
-   * The entries before number `upTo` that are not in the database, and the number of the first of them. They count as stored from now on.
+   * Returns those of the first `upTo` entries that are not in the database yet, and marks them as stored. `first` is the index of the first
+   * returned entry.
    */
   takeUnstored(upTo: number): { readonly first: number; readonly entries: readonly AbortedTransaction[] } {
     const first = this.#storedCount

@@ -1,28 +1,30 @@
-// The part of the `index` database that belongs to each log. All of it is a cache: it is rebuilt from the segment files when it is lost. It
-// may also be older than the files, in part or as a whole: `entriesValidFor` returns the entries that are valid for them (edition.ts).
+// A log's catalog is its part of the `index` database. It is only a cache, and is rebuilt from the segment files if it is lost. Entries may
+// be older than the files, so each is tagged with the files' edition, or version (edition.ts). `entriesValidFor` filters out stale ones.
 //
 // Keys: kind (1) · topic id (16) · partition u32 · …, and their values:
 //   'a' base u64 · number u32    aborted transactions of a segment, from this number on: file edition, and for each of them producerId,
 //                                firstOffset, lastOffset, lastStableOffset
 //   'c'                          the checkpoint: edition, closed, segmentBase, position, nextOffset, maxTimestamp, firstTimestamp,
 //                                file edition, abortedCount
-//   'd'                          what compaction did: edition, cleanedTo, comparedTo
-//   'h'                          a high watermark: version, offset, leader epoch of the record before it. Only read: `meta` holds it now
+//   'd'                          the cleaner's offsets: edition, cleanedTo, comparedTo
+//   'h'                          a high watermark: version, offset, leader epoch of the record before it. Legacy: `meta` stores it now
 //   'p' offset u64               the producer state at the offset: version u8, history, and the state (../producers/producer-snapshot.ts)
 //   's' base u64                 a closed segment: edition, sizeBytes, endOffset, maxTimestamp, firstTimestamp, file edition, abortedCount
 //   'x' base u64 · position u32  a page of index entries: file edition, and the entries (offset-index.ts)
-// An edition is a version u8, the history and the rewrites. A file edition is the log's when the file was made, or last cut or rewritten:
-// it ties the pages to the file. Numbers are float64 in values, so that one reader serves them all. The first release wrote the same
-// without editions, as version 1.
-
+// An edition is encoded as a format version u8, `history` and `rewrites`. The file edition is the log's edition when the segment file was
+// last created, truncated or compacted. All other numbers in values are float64, except inside index pages and producer snapshots.
+// Ottla's first release wrote the same values without editions, as format version 1.
 import { EnvError, isFullDisk, type Kv, type KvOperation, type KvRange } from '../../env/env.ts'
 import type { AbortedIndex, AbortedTransaction } from './aborted-index.ts'
 import { type Edition, FIRST_RELEASE_EDITION, hasRecordsOf, isSame, UNKNOWN } from './edition.ts'
 import { OffsetIndex } from './offset-index.ts'
 
-/** All bytes up to `position` of the segment are flushed, and the database has the index entries and the producer state up to there. */
+/**
+ * A log's recovery point. The log is flushed up to byte `position` of segment `segmentBase`, and the index database has the index entries
+ * and the producer snapshot for that point.
+ */
 export interface Checkpoint {
-  /** Written at an orderly close: the log ended here. */
+  /** True if a clean shutdown wrote this checkpoint, so the log ended exactly here. */
   readonly closed: boolean
   readonly segmentBase: number
   readonly position: number
@@ -47,8 +49,8 @@ export interface ClosedSegment {
 }
 
 /**
- * All records before `offset` were committed. `leaderEpoch` is the epoch of the last of them: a log that was cut and continued with other
- * records has another epoch there.
+ * A checkpointed high watermark. `leaderEpoch` is the epoch of the record at `offset - 1`. If the log now has another epoch there, it was
+ * truncated in the meantime, and the value no longer applies.
  */
 export interface StoredHighWatermark {
   readonly offset: number
@@ -56,14 +58,14 @@ export interface StoredHighWatermark {
 }
 
 interface WithEdition {
-  /** Edition of the log's files when this was written. */
+  /** The edition (version) of the log's files at the time when this entry was written. See edition.ts. */
   readonly edition: Edition
 }
 
 export interface Compacted {
   /** The log is compacted up to this offset. */
   readonly cleanedTo: number
-  /** Compaction removed records in favour of newer ones below this offset. */
+  /** Compaction has removed old records because their keys have newer records below this offset. */
   readonly comparedTo: number | undefined
 }
 
@@ -78,11 +80,11 @@ export interface CatalogContents {
   compacted: (Compacted & WithEdition) | undefined
   highWatermark: StoredHighWatermark | undefined
   readonly segments: (ClosedSegment & WithEdition)[]
-  /** Ascending. */
+  /** Producer snapshots, in ascending order of offset. */
   readonly producerStates: (StoredProducerState & WithEdition)[]
 }
 
-/** The entries that are valid for the present files. */
+/** A log's entries in the index database that still describe its current segment files. */
 export interface ValidEntries {
   readonly checkpoint: Checkpoint | undefined
   readonly compacted: Compacted | undefined
@@ -90,10 +92,10 @@ export interface ValidEntries {
   readonly producerStates: readonly StoredProducerState[]
 }
 
-/** Version of values without an edition: those of the first release, and those that need none. */
+/** Format version of values that have no edition header, such as all values that Ottla's first release wrote. */
 const VERSION = 1
 const VERSION_OF_EDITIONS = 2
-/** Versions 1 and 2 are those of ../producers/producer-snapshot.ts, because the first release stored a state without a header. */
+/** Starts at 3, because the first release stored bare snapshots, whose first byte is 1 or 2 (../producers/producer-snapshot.ts). */
 const VERSION_OF_PRODUCERS = 3
 const EDITION_BYTES = 17
 const HISTORY_BYTES = 9
@@ -125,8 +127,8 @@ export function noCatalog(): CatalogContents {
 }
 
 /**
- * Returns the entries that are valid for this edition. Those of compaction and producer states stay valid after a rewrite, because the
- * records are the same.
+ * Filters out entries that describe another edition of the log's files. The cleaner's offsets and producer snapshots stay valid after
+ * compaction, because they refer to offsets and not to file positions.
  */
 export function entriesValidFor(edition: Edition, contents: CatalogContents): ValidEntries {
   const { checkpoint, compacted, segments, producerStates } = contents
@@ -164,7 +166,7 @@ export async function loadCatalogs(kv: Kv): Promise<Map<string, CatalogContents>
 export class Catalog {
   readonly #kv: Kv
   readonly #id: Buffer
-  /** The present edition of the log's files, as `meta` has it. Written with each value. */
+  /** The current edition (version) of the log's files. Each value is tagged with it, so that stale values can be detected. */
   edition = FIRST_RELEASE_EDITION
 
   constructor(kv: Kv, id: Buffer) {
@@ -172,7 +174,7 @@ export class Catalog {
     this.#id = id
   }
 
-  /** @param fileEdition  edition of the segment's file; pages of another edition are ignored */
+  /** Loads a segment's offset index. Pages that were written for another edition of the file are stale, and are ignored. */
   async loadIndex(segmentBase: number, endPosition: number, fileEdition: Edition): Promise<OffsetIndex> {
     const index = new OffsetIndex()
     for await (const [, value] of this.#entries(this.#pageRange(segmentBase))) {
@@ -182,7 +184,7 @@ export class Catalog {
     return index
   }
 
-  /** The stored entries of the segment, from the first on without a gap. @param fileEdition  entries of another edition are ignored */
+  /** Loads a segment's aborted transactions, and stops at the first missing entry. Entries for another `fileEdition` are ignored. */
   async loadAborted(segmentBase: number, fileEdition: Edition): Promise<AbortedTransaction[]> {
     const found: AbortedTransaction[] = []
     for await (const [key, value] of this.#entries(this.#abortedRange(segmentBase))) {
@@ -210,8 +212,8 @@ export class Catalog {
   }
 
   /**
-   * Deletes all of the log's keys, as far as the database can be read and the disk has space. Keys that stay belong to an edition that is
-   * over.
+   * Deletes all of the log's keys, on a best-effort basis: the database may be damaged or the disk full. Leftover keys are harmless,
+   * because their edition no longer matches any files.
    */
   async clear(): Promise<void> {
     for (const kind of KINDS) {
@@ -259,7 +261,7 @@ export class Catalog {
     return { type: 'delete', key: this.#key(SEGMENT, segmentBase) }
   }
 
-  /** Writes the index entries before this position that are not stored yet, and counts them as stored. */
+  /** Returns the write for the unstored index entries before `beforePosition`, and marks them as stored. */
   putPage({ baseOffset, loadedIndex: index, fileEdition }: IndexedSegment, beforePosition: number): KvOperation[] {
     const from = index.storedCount
     const to = index.countBefore(beforePosition)
@@ -269,7 +271,7 @@ export class Catalog {
     return [{ type: 'put', key: this.#keyWithin(PAGE, baseOffset, index.positionAt(from)), value }]
   }
 
-  /** Writes the first `count` aborted transactions of the segment that are not stored yet, and counts them as stored. */
+  /** Returns the write for the unstored entries among the segment's first `count` aborted transactions, and marks them as stored. */
   putAborted({ baseOffset, aborted, fileEdition }: SegmentWithAborted, count: number): KvOperation[] {
     const { first, entries } = aborted.takeUnstored(count)
     if (entries.length === 0) return []
@@ -278,7 +280,7 @@ export class Catalog {
     return [{ type: 'put', key: this.#keyWithin(ABORTED, baseOffset, first), value }]
   }
 
-  /** Deletes the producer states at offsets from…to (exclusive). */
+  /** Returns the operations that delete the producer snapshots at offsets in [from, to). */
   async deleteProducerStates(from: number, to: number): Promise<KvOperation[]> {
     const operations: KvOperation[] = []
     const range = { gte: this.#key(PRODUCERS, from), lt: this.#key(PRODUCERS, to) }
@@ -286,7 +288,7 @@ export class Catalog {
     return operations
   }
 
-  /** Deletes all index pages of the segment, and its aborted transactions, because it was cut or deleted. */
+  /** Returns the operations that delete a segment's offset index and transaction index. */
   async deletePages(segmentBase: number): Promise<KvOperation[]> {
     const operations: KvOperation[] = []
     for (const range of [this.#pageRange(segmentBase), this.#abortedRange(segmentBase)])
@@ -294,7 +296,7 @@ export class Catalog {
     return operations
   }
 
-  /** From a damaged database returns the entries that can be read: none of them is needed. */
+  /** Iterates over a key range, and stops silently if the database is damaged. Missing entries can be rebuilt from the segments. */
   async *#entries(range: KvRange): AsyncGenerator<readonly [key: Buffer, value: Buffer]> {
     try {
       yield* this.#kv.entries(range)
@@ -303,7 +305,7 @@ export class Catalog {
     }
   }
 
-  /** Releases without transactions read the numbers before `abortedCount`. */
+  /** `abortedCount` comes last, so that older releases, which do not know it, can still read the other numbers. */
   #encodeValue(numbers: readonly number[], of?: Pick<ClosedSegment, 'fileEdition' | 'abortedCount'>): Buffer {
     const all = of === undefined ? numbers : [...numbers, of.fileEdition.history, of.fileEdition.rewrites, of.abortedCount]
     return Buffer.concat([encodeEdition(this.edition), encodeNumbers(all).subarray(1)])
@@ -344,7 +346,7 @@ export function isIgnorableIndexError(error: unknown): boolean {
   return isFullDisk(error) || (error instanceof EnvError && error.code === 'ECORRUPT')
 }
 
-/** LevelDB maps its tables into memory. For an empty table it reports "Invalid argument", as if the disk had failed. */
+/** EIO counts as damage too: LevelDB fails to mmap an empty table file, and reports that as an I/O error ("Invalid argument"). */
 export function isUnreadable(error: unknown): boolean {
   return error instanceof EnvError && (error.code === 'ECORRUPT' || error.code === 'EIO')
 }
@@ -362,7 +364,7 @@ function encodeEdition({ history, rewrites }: Edition): Buffer {
   return bytes
 }
 
-/** undefined for an unknown version: the value is then ignored and made again. */
+/** Reads the edition from a value's header. Returns undefined for an unknown format version; the value is then rebuilt. */
 function editionIn(bytes: Buffer): Edition | undefined {
   if (bytes[0] === VERSION) return UNKNOWN
   if (bytes[0] !== VERSION_OF_EDITIONS || bytes.length < EDITION_BYTES) return undefined

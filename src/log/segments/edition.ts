@@ -1,34 +1,37 @@
-// The edition of a log's files tells whether a value in the `index` database still describes them. `index` is a cache: its writes may be
-// lost, from the end or from the middle, or it may be a copy from an earlier time.
+// An edition is a version number for a log's segment files. It detects stale entries in the `index` database, which is only a cache: any of
+// its writes may be lost, or it may be restored from an old backup. Each entry is tagged with the edition at the time of writing.
 //
-// Invariant: within one edition segment files are only appended to, or deleted from the front of the log. So a value about flushed bytes
-// that was written in this edition is still true, however old it is. Before files change in any other way, a new edition is durable in
-// `meta`:
-// - Before the log's end is cut, the log begins anew or damage is removed: a new history, because offsets may be given to other records.
-// - Before compaction replaces files: one more rewrite, because the same records move to other positions.
-// Each value in `index` carries the edition in which it was written.
+// Invariant: within one edition, segment files are only appended to, or deleted from the start of the log. So an entry about flushed bytes
+// stays true for the whole edition. Before files change in any other way, a new edition is synced to the `meta` database:
+// - Truncation starts a new `history`, because offsets may be reused for other records. So does emptying the log, or removing damage.
+// - Compaction increments `rewrites`, because the same records move to other file positions.
+//
+// Example: in history A, `index` has producer snapshots at offsets 50 and 100, and a checkpoint at 100. The follower truncates to 80, which
+// starts history B, and fetches other records up to 120. Then a power cut loses all writes to `index` since the truncation. Recovery
+// ignores the checkpoint and the snapshot at 100, because they are from A. It may use the snapshot at 50, because B kept A's records below
+// 80.
 
 import type { Random } from '../../env/env.ts'
 
 export interface Edition {
-  /** A random number, different for each history of a log. */
+  /** A random id that changes whenever the log is truncated or emptied. */
   readonly history: number
-  /** How often compaction replaced files in this history. */
+  /** Number of times that compaction has replaced files since `history` changed. */
   readonly rewrites: number
-  /** Earlier histories, newest first. Up to `keptEndOffset` (exclusive) the log still has the records of that history. */
+  /** Previous values of `history`, newest first. The records below `keptEndOffset` have survived all truncations since then. */
   readonly earlier: readonly { readonly history: number; readonly keptEndOffset: number }[]
 }
 
-/** Edition of a log that the first release made: it kept no edition in `meta`. */
+/** Used for logs that Ottla's first release created, because that release stored no edition. */
 export const FIRST_RELEASE_EDITION: Edition = { history: 0, rewrites: 0, earlier: [] }
-/** Edition of values that the first release wrote: which files they describe is unknown. */
+/** Used for index entries that Ottla's first release wrote. They have no edition, so they may be stale. */
 export const UNKNOWN: Edition = { history: -1, rewrites: 0, earlier: [] }
 
 const RANDOM_BYTES = 6
-/** Older histories are forgotten. Producer states from their time are then rebuilt from the log. */
+/** Maximum length of `Edition.earlier`. Producer snapshots from before that many truncations are ignored, and rebuilt from the log. */
 const MAX_EARLIER = 8
 
-/** @param after  the previous edition, and the offset at which the log is cut; undefined: no record stays */
+/** Creates the edition that follows a truncation. @param after  the old edition and the new log end offset; undefined if no record stays */
 export function newHistory(random: Random, after?: { readonly edition: Edition; readonly keptEndOffset: number }): Edition {
   const history = 1 + random.bytes(RANDOM_BYTES).readUIntBE(0, RANDOM_BYTES)
   if (after === undefined) return { history, rewrites: 0, earlier: [] }
@@ -44,7 +47,7 @@ export function isSame(a: Edition, b: Edition): boolean {
   return a.history === b.history && a.rewrites === b.rewrites
 }
 
-/** Whether the log has the same records before `offset` as it had in that history. */
+/** Whether the records below `offset` have survived all truncations since the log had this `history` id. */
 export function hasRecordsOf(edition: Edition, history: number, offset: number): boolean {
   return history === edition.history || edition.earlier.some(it => it.history === history && offset <= it.keptEndOffset)
 }

@@ -1,6 +1,7 @@
-// The newest bytes of a log, kept in memory for consumers and followers at its tail. Older bytes are read from the segment file. All logs
-// of a node share one budget: the oldest chunk of any log is evicted first. A log keeps nothing while nobody reads at its end. If only
-// followers do, bytes that all of them have are dropped with the next write, so that the memory of a request can soon be used again.
+// The hot tail caches a log's newest batches in memory, for consumers and followers that are caught up. Older batches are read from disk.
+// - All logs of a node share one memory budget. The oldest chunk of any log is evicted first.
+// - A log without a caught-up reader caches nothing.
+// - If only followers read, each write drops the batches that all of them have fetched, so that request buffers are soon reused.
 
 import type { Clock } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
@@ -8,14 +9,14 @@ import type { BufferRef } from '../../util/buffer-pool.ts'
 import { findWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
 import type { WrittenGroup } from './write-queue.ts'
 
-/** Cost of a chunk beside its bytes: an array slot and a Buffer object. */
+/** Memory overhead of one chunk: an array slot and a Buffer object. */
 const CHUNK_OVERHEAD_BYTES = 160
 /** Chunks whose average size is at most this are returned as one copy, which is cheaper to send than many small ones. */
 const SMALL_CHUNK_BYTES = 4096
 /** Arrays are shortened once they have this many evicted slots at the front. */
 const COMPACT_FROM = 256
 
-/** The newest bytes are kept for this time after a read up to the end. */
+/** New batches are cached for this long after a consumer last read to the end of the log. */
 const WANTED_MS = 5000
 
 /**
@@ -26,15 +27,15 @@ export class HotTailBudget {
   readonly #findLimit: () => number
   #limitBytes: number | undefined
   #bytes = 0
-  /** Number of chunks in each piece of memory. The memory counts once. */
+  /** Number of cached chunks in each underlying ArrayBuffer. An ArrayBuffer counts towards the budget only once. */
   readonly #chunkCounts = new Map<ArrayBufferLike, number>()
-  /** One slot for each chunk, in the order in which the chunks came: the tail that holds it. */
+  /** The eviction queue, oldest first. It has one slot per chunk, which points to the hot tail that holds the chunk. */
   #owners: HotTail[] = []
   #head = 0
-  /** Number of slots whose chunks were dropped by their tails. */
+  /** Number of slots in the eviction queue whose chunk has already been dropped. */
   #staleSlots = 0
 
-  /** @param findLimit  returns the limit in bytes; called when there is a first chunk, because finding out takes a while */
+  /** @param findLimit  returns the limit in bytes. It is slow, so it is not called until the first chunk is added */
   constructor(findLimit: () => number) {
     this.#findLimit = findLimit
   }
@@ -59,7 +60,7 @@ export class HotTailBudget {
     }
   }
 
-  /** The owner dropped a chunk: its oldest slot here becomes stale. */
+  /** Called when a hot tail drops a chunk by itself. Its oldest slot in the eviction queue becomes stale, and is removed lazily. */
   dropped(owner: HotTail, chunk: Buffer): void {
     this.removed(chunk)
     owner.staleSlots++
@@ -68,7 +69,7 @@ export class HotTailBudget {
     this.#head = 0
   }
 
-  /** To be called once for each slot, oldest first. */
+  /** Whether the owner's next slot in the eviction queue is stale. It decrements the counters, so call it once per slot, oldest first. */
   #isStale(owner: HotTail): boolean {
     if (owner.staleSlots === 0) return false
     owner.staleSlots--
@@ -76,7 +77,7 @@ export class HotTailBudget {
     return true
   }
 
-  /** Counts a chunk as gone whose slot was removed. */
+  /** Subtracts a chunk's memory from the bytes in use. */
   removed({ buffer }: Buffer): void {
     const left = this.#chunkCounts.get(buffer)! - 1
     if (left > 0) this.#chunkCounts.set(buffer, left)
@@ -86,8 +87,8 @@ export class HotTailBudget {
 }
 
 /**
- * Whether somebody waits for the next records, so that they are kept in memory. `{ from }`: only followers wait, and all of them have the
- * records below this offset.
+ * Tells whether a reader is waiting for the next records, which are then worth caching. `{ from }` means that only followers are waiting,
+ * and that all of them already have the records below `from`.
  */
 export type IsAwaited = () => boolean | { readonly from: number }
 
@@ -96,12 +97,12 @@ export class HotTail {
   readonly #budget: HotTailBudget
   readonly #clock: Clock
   readonly #isAwaited: IsAwaited | undefined
-  /** Number of slots in the budget whose chunks this tail has dropped. */
+  /** Number of slots in the budget's eviction queue whose chunks this tail has already dropped. */
   staleSlots = 0
-  /** Time of the last read up to the end by a consumer. */
+  /** Time when a consumer last read to the end of the log. */
   #endReadAt = Number.NEGATIVE_INFINITY
   #chunks: Buffer[] = []
-  /** References to the memory of the chunks, each held until its chunk is dropped. */
+  /** The buffer reference of each chunk. It is released when the chunk is dropped. */
   #bufferRefs: (BufferRef | undefined)[] = []
   #baseOffsets: number[] = []
   #head = 0
@@ -113,7 +114,7 @@ export class HotTail {
     this.#isAwaited = o.isAwaited
   }
 
-  /** Whether somebody is likely to read the bytes that are written now. */
+  /** Whether new batches are worth caching, because a consumer or follower is likely to read them soon. */
   get isWanted(): boolean {
     const awaited = this.#isAwaited?.()
     return (awaited !== undefined && awaited !== false) || this.#wasReadLately
@@ -123,7 +124,7 @@ export class HotTail {
     return this.#clock.now() - this.#endReadAt < WANTED_MS
   }
 
-  /** @param endOffset  end of the readable records */
+  /** Records the time if a consumer has caught up, which means that it has read up to `endOffset`. */
   noteRead(slice: LogSlice, endOffset: number): LogSlice {
     if (slice.nextOffset >= endOffset && slice.isForFollower !== true) this.#endReadAt = this.#clock.now()
     return slice
@@ -145,7 +146,7 @@ export class HotTail {
     return this.#head < this.#chunks.length && offset >= this.#baseOffsets[this.#head]! && offset < this.#endOffset
   }
 
-  /** Keeps the chunks of one write: consecutive whole batches. The tail releases their buffer references. */
+  /** Caches the chunks of one write. The hot tail takes over their buffer references, and releases them later. */
   pushAll(chunks: readonly Buffer[], bufferRefs: readonly (BufferRef | undefined)[], baseOffset: number, endOffset: number): void {
     let base = baseOffset
     for (let i = 0; i < chunks.length; i++) {
@@ -164,7 +165,7 @@ export class HotTail {
     this.#budget.added(this, chunk)
   }
 
-  /** Returns the whole batches from the one that holds `offset` up to the bounds. To be called only when `holds(offset)`. */
+  /** Returns the whole batches from the one that holds `offset` up to the bounds. Call it only when `holds(offset)`. */
   read(o: ReadBounds): LogSlice {
     const chunks: Buffer[] = []
     let sizeBytes = 0
@@ -198,7 +199,7 @@ export class HotTail {
     return { chunks, sizeBytes, nextOffset, isForFollower, bufferRefs: this.#hold(first, nextOffset) }
   }
 
-  /** References for a reader to the memory of the chunks from index `first` on that begin below `endOffset`. */
+  /** Retains the buffers of the chunks that a read returns: from chunk number `first` up to `endOffset`. The reader releases them. */
   #hold(first: number, endOffset: number): BufferRef[] | undefined {
     let held: BufferRef[] | undefined
     for (let i = first; i < this.#chunks.length && this.#baseOffsets[i]! < endOffset; i++) {
@@ -244,7 +245,7 @@ export class HotTail {
     }
   }
 
-  /** Called by the budget, which has removed the slot of the oldest chunk. */
+  /** Evicts the oldest chunk. HotTailBudget calls this when the node's hot tails exceed their memory limit. */
   evictOldest(): void {
     if (this.#head === this.#chunks.length) return
     this.#budget.removed(this.#chunks[this.#head]!)

@@ -26,7 +26,7 @@ export class OffsetIndex {
   #relativeOffsets = NO_UINTS
   #positions = NO_UINTS
   #maxTimestamps = NO_FLOATS
-  /** Number of entries, from the first on, that are in the index database. */
+  /** The first `#storedCount` entries are already in the index database. */
   #storedCount = 0
 
   get count(): number {
@@ -42,7 +42,7 @@ export class OffsetIndex {
     return this.#count === 0 ? 0 : this.#positions[this.#count - 1]!
   }
 
-  /** @returns false, and changes nothing, when the entry does not lie after the last one: such an entry is damaged */
+  /** Adds an entry. @returns false, and adds nothing, if the entry is out of order, which means that it is damaged */
   append(relativeOffset: number, position: number, maxTimestampBefore: number): boolean {
     if (position <= this.lastPosition || (this.#count > 0 && relativeOffset <= this.#relativeOffsets[this.#count - 1]!)) return false
     if (this.#count === this.#positions.length) this.#grow()
@@ -83,7 +83,7 @@ export class OffsetIndex {
     this.#storedCount = Math.min(this.#storedCount, this.#count)
   }
 
-  /** The entries from…to (exclusive), as a page of the index database. */
+  /** Encodes the entries [from, to) as a page: one value of the index database. */
   page(from: number, to: number): Buffer {
     const page = Buffer.allocUnsafe((to - from) * ENTRY_BYTES)
     for (let i = from, at = 0; i < to; i++, at += ENTRY_BYTES) {

@@ -4,16 +4,16 @@
 import type { Clock, Timer } from '../../env/env.ts'
 
 export interface OpenSegment {
-  /** The writer uses it; it must stay open. */
+  /** True while the log's writer uses the file, which must then stay open. */
   readonly pinned: boolean
-  /** Neither the writer nor a reader uses it. */
+  /** True if neither the writer nor a reader uses the file. */
   readonly idle: boolean
   release(): Promise<void>
 }
 
 /**
- * Files of logs that acknowledge unflushed records stay open until their next flush, which may be far away. So when no file was closed for
- * this time, a few more are opened.
+ * If no waiting write could open its file for this long, a few files are opened over the limit. With flush.messages > 1, a file stays open
+ * until its next flush, so a write could otherwise wait indefinitely.
  */
 const MAX_WAIT_MS = 2000
 
@@ -22,11 +22,11 @@ export class OpenSegments {
   readonly #maxIdle: number
   readonly #maxOpen: number
   readonly #fail: (error: Error) => void
-  /** Open files in order of use, the least recently used first. Some may be pinned by now. */
+  /** Candidates for closing, least recently used first. The writer may have pinned some of them since they were added. */
   readonly #used = new Set<OpenSegment>()
   /** Files that are open for writing, or about to be opened. */
   readonly #admitted = new Set<OpenSegment>()
-  /** Files that wait for their turn, and the functions that let them go on. */
+  /** Segments that are waiting to open their file, in order, each with the callback that resumes it. */
   readonly #waiting = new Map<OpenSegment, () => void>()
   #waitTimer: Timer | undefined
 
@@ -37,7 +37,7 @@ export class OpenSegments {
     this.#fail = o.fail
   }
 
-  /** Settles when the segment's file may be opened or created for writing. */
+  /** Resolves when the segment's file may be opened or created for writing. */
   admit(segment: OpenSegment): Promise<void> {
     if (this.#admitted.has(segment)) return Promise.resolve()
     if (this.#admitted.size >= this.#maxOpen) this.#closeOne(segment)
@@ -57,7 +57,7 @@ export class OpenSegments {
     else if (this.#waiting.size > 0) this.#closeOne(undefined)
   }
 
-  /** The segment is being closed. If it waits for its turn, it goes on at once. */
+  /** Stops tracking a segment that is being closed. If its `admit` call is still waiting, that call resolves now. */
   forget(segment: OpenSegment): void {
     this.#used.delete(segment)
     this.#enter(segment)
@@ -88,7 +88,7 @@ export class OpenSegments {
   #closeOne(notThis: OpenSegment | undefined): void {
     for (const candidate of this.#used) {
       if (candidate === notThis) continue
-      // `noteUse` adds it again when it is unpinned.
+      // A pinned file cannot be closed. `noteUse` makes it a candidate again when it is unpinned.
       if (candidate.pinned) this.#used.delete(candidate)
       if (!candidate.idle) continue
       this.#used.delete(candidate)

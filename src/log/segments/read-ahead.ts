@@ -1,20 +1,20 @@
-// Reads what a sequential reader of old records will ask for next, while that reader is busy with the last answer. The bytes are checked as
-// in every read. A failed read ahead is forgotten: the reader's own read meets the same fault, and reports it.
+// Prefetches the next batches for a sequential reader of old records, while that reader processes its last response. Prefetched batches are
+// verified like any others. A failed prefetch is ignored: the reader's own read hits the same error and reports it.
 
 import type { Clock, Timer } from '../../env/env.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
 import type { ReadBounds } from '../batches/walk.ts'
 import type { ColdSlice } from './read-segment.ts'
 
-/** The reader came back this soon after the last answer. Others may never want what was read for them. */
+/** Only readers that fetch again within this time get read-ahead. Slower readers might never use the prefetched bytes. */
 export const FAST_READER_MS = 250
-/** Bytes that nobody asked for are dropped after this time. */
+/** Prefetched bytes that no reader has fetched are dropped after this time. */
 const KEPT_MS = 1000
 
 export class ReadAhead {
   readonly startedAt: number
   readonly bytes: number
-  /** Undefined once it was dropped: the memory may be in use for something else. */
+  /** The prefetched batches. Undefined after `drop`, because their buffer may have been reused. */
   #reading: Promise<ColdSlice | undefined> | undefined
   readonly #onDone: (ahead: ReadAhead) => void
 
@@ -26,7 +26,7 @@ export class ReadAhead {
     this.#onDone = o.onDone
   }
 
-  /** To be called once. @returns undefined when the bytes were dropped, the read failed, or it brought more than the bounds allow */
+  /** Hands over the prefetched batches; call it only once. @returns undefined if they were dropped, failed to load, or exceed the bounds */
   async take({ maxBytes, endOffset }: ReadBounds): Promise<ColdSlice | undefined> {
     this.#onDone(this)
     const slice = await this.#reading
@@ -36,7 +36,7 @@ export class ReadAhead {
     return undefined
   }
 
-  /** Instead of `take`. */
+  /** Discards the prefetched batches and releases their buffers. Do not call it after `take`. */
   drop(): void {
     this.#onDone(this)
     void this.#reading?.then(slice => releaseAll(slice?.bufferRefs ?? []))
@@ -44,11 +44,11 @@ export class ReadAhead {
   }
 }
 
-/** All reads ahead of a node, with their budget. */
+/** Tracks all read-aheads of a node, and limits their total memory. */
 export class ReadAheads {
   readonly #clock: Clock
   readonly #limitBytes: number
-  /** Oldest first. */
+  /** Read-aheads that no reader has taken yet, oldest first. */
   readonly #waiting = new Set<ReadAhead>()
   #bytes = 0
   #timer: Timer | undefined
@@ -58,7 +58,7 @@ export class ReadAheads {
     this.#limitBytes = limitBytes
   }
 
-  /** @param bytes  the most memory that the read takes. @returns undefined when the budget is used up */
+  /** Starts a read-ahead of at most `bytes`. @returns undefined if it does not fit the memory budget */
   start(bytes: number, read: () => Promise<ColdSlice>): ReadAhead | undefined {
     if (this.#bytes + bytes > this.#limitBytes) return undefined
     const ahead = new ReadAhead({ startedAt: this.#clock.now(), bytes, reading: read(), onDone: this.#onDone })

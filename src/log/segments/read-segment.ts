@@ -19,11 +19,11 @@ import type { Segment } from './segment.ts'
 /** Upper limit of one read, even if the reader would take more. */
 const MAX_READ_BYTES = 4 * 1024 * 1024
 const MIN_READ_BYTES = 16 * 1024
-/** Tries to read a segment that is cut at the same time. After them the result is empty, and the reader may ask again. */
+/** Maximum attempts of a read that races with truncations. After the last attempt the read returns no batches. */
 const MAX_READ_ATTEMPTS = 3
-/** Bytes are copied if they would keep more than this many times their size in memory. */
+/** A result is copied if its underlying buffer is more than this many times larger, so that it does not pin that buffer. */
 const MAX_HELD_PER_BYTE = 4
-/** Added to a read whose position is only near the requested batch. */
+/** Extra bytes to read when the start position comes from the sparse index, which may point before the requested batch. */
 const SEARCH_BYTES = 32 * 1024
 
 export interface ColdSlice extends LogSlice {
@@ -42,7 +42,7 @@ export async function readSegment(segment: Segment, o: ReadBounds, exactPosition
     try {
       return await readOnce(segment, o, tries === 1 ? exactPosition : undefined)
     } catch (error) {
-      // The segment was cut during the read: bytes from before and after the cut look like damage.
+      // A truncation during the read can look like damage, so the read is retried in that case.
       if (segment.truncationCount === truncationCount || !(error instanceof DamagedLogError)) throw error
       if (tries === MAX_READ_ATTEMPTS) return nothingAt(o, segment.writtenBytes)
     }
@@ -159,7 +159,7 @@ function checkOrder(chunk: Buffer, start: number, { offset, path }: { offset: nu
   }
 }
 
-/** The batch at `p` is left out because it reaches the end of the bounds. That is believed only if its checksum is right. */
+/** Verifies the checksum of a batch that seems to reach `o.endOffset`. A damaged last offset would otherwise stall readers silently. */
 function checkEnd(chunk: Buffer, p: number, o: ReadBounds): void {
   if (p + BATCH_HEADER_BYTES > chunk.length || batch.lastOffset(chunk, p) < o.endOffset) return
   if (p + batch.batchSize(chunk, p) <= chunk.length && !batch.crcIsValid(chunk, p))
@@ -194,7 +194,10 @@ export async function walkSegment(
   if (walk.fault !== undefined) throw new DamagedLogError(`${segment.path} is damaged at byte ${walk.position}: ${walk.fault}`)
 }
 
-/** Reads one batch and checks its checksum. @throws DamagedLogError, KafkaError KAFKA_STORAGE_ERROR when the segment was cut meanwhile */
+/**
+ * Reads one batch and checks its checksum.
+ * @throws DamagedLogError, KafkaError KAFKA_STORAGE_ERROR when the segment was truncated meanwhile
+ */
 export async function readBatch(segment: Segment, position: number, size: number): Promise<Buffer> {
   const { truncationCount } = segment
   const bytes = await segment.use(file => file.read(position, size))

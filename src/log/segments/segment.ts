@@ -1,5 +1,5 @@
 // One segment file: Kafka's record batches byte for byte. Its name is the offset of its first batch. The last segment of a log is the
-// active one, to which the log's writer appends; the others never change. Files are opened on first use, and closed when they are idle.
+// active one, to which the log's writer appends; the others are closed. Files are opened on first use, and closed when they are idle.
 
 import { type Disk, type DiskFile, EnvError } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
@@ -39,29 +39,29 @@ export class Segment {
   readonly #place: SegmentPlace
   /** The offset after the last appended batch; the base offset when there is none. */
   endOffset: number
-  /** Includes batches that are not written yet. */
+  /** Size of the segment, including batches that are still queued for writing. */
   sizeBytes = 0
-  /** Readers may see this much. */
+  /** Bytes written to the file, flushed or not. Reads stop at this position. */
   writtenBytes = 0
   flushedBytes = 0
   /** The largest timestamp of any batch, -1 when there is none. */
   maxTimestamp = -1
   /** maxTimestamp of the first batch: segment.ms counts from it. -1 when there is none. */
   firstTimestamp = -1
-  /** Whether the file is there (its name may not be durable yet). */
+  /** Whether the file has been created. Its directory entry may not be synced yet. */
   exists = false
   /** The writer uses the file, so it must stay open. */
   pinned = false
-  /** How often its end was cut off. If it changes during a read, the bytes may be from before and after the cut. */
+  /** Incremented by each truncation. A reader compares it before and after a read to detect a concurrent truncation. */
   truncationCount = 0
-  /** Edition of the log when this file was created, cut or rewritten last. Stored index pages are valid only with the same edition. */
+  /** The log's edition (edition.ts) when this file was last created, truncated or compacted. Index pages with another edition are stale. */
   fileEdition: Edition
-  /** By how much this segment's segment.ms is shorter than the topic's. */
+  /** Random jitter that is subtracted from segment.ms for this segment. */
   readonly jitterMs: number
   readonly aborted = new AbortedIndex()
 
   #index = new OffsetIndex()
-  /** Index entries for positions below it are in the index database and not in memory. */
+  /** The in-memory index starts at this file position. Earlier entries are loaded from the index database on demand. */
   #indexedFrom = 0
   #loadingIndex: Promise<void> | undefined
   #file: DiskFile | undefined
@@ -80,7 +80,7 @@ export class Segment {
     this.fileEdition = place.catalog.edition
   }
 
-  /** Sets the facts of an existing file, up to `sizeBytes`, as the catalog or a scan has them. */
+  /** Initializes the segment from the stored size, offsets and timestamps of an existing file. */
   restore(o: Omit<ClosedSegment, 'baseOffset'> & { readonly indexedFrom: number }): void {
     this.sizeBytes = this.writtenBytes = this.flushedBytes = o.sizeBytes
     this.endOffset = o.endOffset
@@ -97,7 +97,7 @@ export class Segment {
     return lastOffset - this.baseOffset <= MAX_RELATIVE_OFFSET
   }
 
-  /** Counts the batch at `p` as appended. */
+  /** Updates the segment's size, offsets, timestamps and index for the batch at `p`. It does not write to the file. */
   append(b: Buffer, p: number, size: number): void {
     const position = this.sizeBytes
     if (position - Math.max(this.#index.lastPosition, this.#indexedFrom) >= this.#place.indexIntervalBytes) {
@@ -140,13 +140,13 @@ export class Segment {
     const until = this.#indexedFrom
     const index = await this.#place.catalog.loadIndex(this.baseOffset, until, this.fileEdition)
     if (index.count === 0 && until >= 2 * this.#place.indexIntervalBytes) await this.#rebuildIndex(index, until)
-    if (until !== this.#indexedFrom) return // cut meanwhile
+    if (until !== this.#indexedFrom) return // The segment was truncated during the load.
     index.appendAll(this.#index)
     this.#index = index
     this.#indexedFrom = 0
   }
 
-  /** The index database has no entries of this segment, so they are made from its batch headers. */
+  /** Rebuilds the offset index from the batch headers, for a segment that has no entries in the index database. */
   async #rebuildIndex(index: OffsetIndex, until: number): Promise<void> {
     let maxTimestamp = -1
     await this.use(file =>
@@ -177,7 +177,7 @@ export class Segment {
     this.endOffset = endOffset
   }
 
-  /** Removes the index entries from this position on. The caller truncates the file. */
+  /** Truncates the segment's in-memory state and indexes to `position`. The caller truncates the file. */
   truncate({ position, endOffset, maxTimestamp }: { position: number; endOffset: number; maxTimestamp: number }): void {
     this.#index.truncate(position)
     this.aborted.truncate(endOffset)
@@ -197,7 +197,7 @@ export class Segment {
     return this.#file
   }
 
-  /** Settles when the file may be opened or created for writing. */
+  /** Resolves when the node's limit on open files allows this file to be opened for writing. */
   admitted(): Promise<void> {
     return this.#file === undefined ? this.#place.open.admit(this) : Promise.resolve()
   }
@@ -234,7 +234,7 @@ export class Segment {
     }
   }
 
-  /** The writer no longer uses the file, whose bytes are all flushed. */
+  /** Allows the file to be closed. The writer calls this once all of the file's bytes are flushed. */
   unpin(): void {
     this.pinned = false
     if (this.#file !== undefined) this.#place.open.noteUse(this)
@@ -273,7 +273,7 @@ export class Segment {
     return this.close()
   }
 
-  /** Retires and deletes the file. */
+  /** Closes the file permanently, and deletes it. */
   async remove(): Promise<void> {
     await this.retire()
     if (this.exists) await this.#place.disk.remove(this.path)

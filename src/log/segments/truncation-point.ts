@@ -1,4 +1,4 @@
-// Finds the place to cut a log so that it ends at an offset: always between two batches.
+// Finds the file position at which a segment is truncated. It is always a batch boundary.
 
 import * as batch from '../../protocol/batch.ts'
 import { walkSegment } from './read-segment.ts'
@@ -13,7 +13,8 @@ export interface TruncationPoint {
 }
 
 /**
- * The cut removes the first batch that reaches `offset`, and all batches after it. Loads the segment's index.
+ * Truncation removes the whole batch that holds `offset`, and all later batches. With batches 0-4 and 5-9, truncating to offset 7 gives the
+ * end offset 5. Loads the segment's index.
  * @throws DamagedLogError
  */
 export async function findTruncationPoint(segment: Segment, offset: number): Promise<TruncationPoint> {

@@ -1,5 +1,5 @@
-// The batches of one log that wait to be written, how far it is written and flushed, and the callers that wait for that. Plain data; the
-// disk is in ../append/writer.ts.
+// The state of a log's writer: queued batches, the written and flushed offsets, and callers that wait for a flush. This file does no I/O;
+// ../append/writer.ts does.
 
 import type { Timer } from '../../env/env.ts'
 import type { OncePerTurn } from '../../env/once-per-turn.ts'
@@ -9,11 +9,11 @@ import type { Segment } from './segment.ts'
 /** Size of one write. A larger batch is written alone. */
 const WRITE_BYTES = 1024 * 1024
 
-/** Whole batches that are written at once, and the references to their memory: `bufferRefs[i]` belongs to `chunks[i]`. */
+/** The batches of one disk write. `bufferRefs[i]` is the reference to the buffer of `chunks[i]`. */
 export interface WrittenGroup {
   readonly chunks: readonly Buffer[]
   readonly bufferRefs: readonly (BufferRef | undefined)[]
-  /** The hot tail keeps these bytes. */
+  /** Whether the batches are cached in memory (hot-tail.ts) after the write. */
   readonly isCached: boolean
   readonly baseOffset: number
   readonly endOffset: number
@@ -22,7 +22,7 @@ export interface WrittenGroup {
 export interface WriteGroup extends WrittenGroup {
   readonly segment: Segment
   chunks: Buffer[]
-  /** When a write fails they are dropped without a release: the disk may still read the bytes. */
+  /** After a failed write these references are never released, because the I/O layer may still be reading the buffers. */
   bufferRefs: (BufferRef | undefined)[]
   isCached: boolean
   sizeBytes: number
@@ -30,32 +30,32 @@ export interface WriteGroup extends WrittenGroup {
 }
 
 interface Waiter {
-  /** Settles when the log is flushed up to this offset; undefined: when nothing is queued or under way. */
+  /** The flushed offset to wait for. If undefined, the caller waits until no write or flush is queued or in progress. */
   readonly goal: number | undefined
   readonly resolve: () => void
   readonly reject: (error: Error) => void
 }
 
 export interface WriterState {
-  /** Readers see records below it. */
+  /** Records below this offset are written to their file and can be read. They may not be flushed yet. */
   writtenOffset: number
-  /** Records below it are on disk, and so are the names of their files. At most `writtenOffset`. */
+  /** Records below this offset are flushed, and their files' directory entries are synced. At most `writtenOffset`. */
   flushedOffset: number
   /** End offset of the last write that was started. */
   startedOffset: number
   /** Bytes written since the log was opened. */
   totalWrittenBytes: number
 
-  /** Oldest first. */
+  /** Writes that have not started yet, oldest first. */
   queue: WriteGroup[]
-  /** Writes what was queued in this turn of the event loop. undefined before the first write. */
+  /** Schedules one write for all batches queued in this turn of the event loop. Created on first use. */
   writing: OncePerTurn | undefined
-  /** At most one write is under way, or one file is being opened for it. */
+  /** True while a write is in progress. A log runs only one write at a time. */
   isWriting: boolean
   isOpening: boolean
-  /** At most one flush is under way. */
+  /** True while a flush is in progress. A log runs only one flush at a time. */
   isFlushing: boolean
-  /** Why nothing is written or flushed any more. */
+  /** The error that stopped the writer permanently; undefined while it runs. */
   stopped: Error | undefined
 
   /**
@@ -66,13 +66,13 @@ export interface WriterState {
   unflushedBytes: number
   /** A flush was requested up to this offset. */
   flushGoal: number
-  /** Runs while unflushed records wait for flush.ms. */
+  /** Triggers a flush after flush.ms. It is set only while there are unflushed records. */
   flushTimer: Timer | undefined
-  /** New files whose names are not durable yet. */
+  /** New segment files whose directory entries are still being synced. */
   readonly unsynced: { readonly segment: Segment; readonly directorySync: Promise<void> }[]
 
   waiters: Waiter[]
-  /** Called when no call to the disk is under way. */
+  /** Callbacks of `diskIdle`, to run once no disk operation is in progress. */
   idleWaiters: (() => void)[]
 }
 
@@ -98,7 +98,7 @@ export function openWriter(endOffset: number): WriterState {
   }
 }
 
-/** Queues whole batches that follow on those queued before, up to the segment's end. Their buffer reference is retained. */
+/** Queues batches that were just appended to `segment`, and retains their buffer. Consecutive chunks are merged into one write. */
 export function enqueue(writer: WriterState, segment: Segment, chunk: Buffer, bufferRef: BufferRef | undefined, baseOffset: number): void {
   const { endOffset } = segment
   const last = writer.queue[writer.queue.length - 1]
@@ -122,7 +122,7 @@ export function enqueue(writer: WriterState, segment: Segment, chunk: Buffer, bu
   segment.pinned = true
 }
 
-/** The log now ends at `offset` and consists of these segments. Nothing may be queued or under way. */
+/** Resets the writer after the log was truncated to `offset`. The writer must be idle. @param segments  the remaining segments */
 export function truncateWriter(writer: WriterState, offset: number, segments: readonly Segment[]): void {
   writer.writtenOffset = writer.flushedOffset = writer.startedOffset = offset
   writer.flushGoal = 0
@@ -131,7 +131,7 @@ export function truncateWriter(writer: WriterState, offset: number, segments: re
   writer.unflushedBytes = left.reduce((sum, segment) => sum + segment.writtenBytes - segment.flushedBytes, 0)
 }
 
-/** Nothing is written or flushed any more. Waiting callers get the error. */
+/** Stops the writer permanently, drops the queued batches, and rejects waiting callers with the error. */
 export function stopWriter(writer: WriterState, why: Error): void {
   if (writer.stopped !== undefined) return
   writer.stopped = why
@@ -143,8 +143,8 @@ export function stopWriter(writer: WriterState, why: Error): void {
 // ---------------------------------------------------------------------------------------------------------------------------- waiting
 
 /**
- * Settles when the log is flushed up to `goal`; without a goal, when nothing is queued or under way. Rejects when the log fails or gives
- * the records up.
+ * Resolves when the log is flushed up to `goal`. Without a goal, resolves when no write or flush is queued or in progress. Rejects if the
+ * log fails, or discards the records because the disk is full.
  */
 export function reached(writer: WriterState, goal: number | undefined): Promise<void> {
   if (writer.stopped !== undefined) return Promise.reject(writer.stopped)
@@ -152,22 +152,22 @@ export function reached(writer: WriterState, goal: number | undefined): Promise<
   return new Promise((resolve, reject) => void writer.waiters.push({ goal, resolve, reject }))
 }
 
-/** Settles when no call to the disk is under way, also after a failure. */
+/** Resolves when the writer has no disk operation in progress. It never rejects, even if the log has failed. */
 export function diskIdle(writer: WriterState): Promise<void> {
   return isBusy(writer) || writer.unsynced.length > 0 ? new Promise(resolve => void writer.idleWaiters.push(resolve)) : Promise.resolve()
 }
 
-/** To be called after each call to the disk: settles what `reached` promised. */
+/** Resolves the `reached` calls whose goal is now met. Call it after each disk operation. */
 export function wakeReached(writer: WriterState): void {
   if (writer.waiters.length > 0) release(writer, waiter => (isReached(writer, waiter.goal) ? 'reached' : undefined))
 }
 
-/** Rejects the callers that wait for records which are given up: those after `writtenOffset`. */
+/** Rejects the callers that wait for an offset above `writtenOffset`, because the unwritten records are being discarded. */
 export function rejectUnwritten(writer: WriterState, error: Error): void {
   release(writer, waiter => (waiter.goal !== undefined && waiter.goal > writer.writtenOffset ? error : undefined))
 }
 
-/** To be called after each call to the disk once the writer has stopped: settles what `diskIdle` promised. */
+/** Resolves the `diskIdle` calls if the last disk operation has ended. A stopped writer calls it after each disk operation. */
 export function wakeIdleWaiters(writer: WriterState): void {
   if (!isBusy(writer) && writer.unsynced.length === 0) for (const wake of writer.idleWaiters.splice(0)) wake()
 }

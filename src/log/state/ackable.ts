@@ -1,18 +1,21 @@
-// Which records of a log may be acknowledged, and what follows when more of them may.
-// With flush.messages = 1, only flushed records may be acknowledged. With another value, written records may be too. Before the first of
-// those is acknowledged, `meta` durably has the mark `loose`: after a power cut, nothing else shows that acknowledged records may be
-// missing. The mark is removed once everything is flushed under flush.messages = 1.
+// Decides up to which offset a log's records may be acknowledged: the flushed offset with flush.messages = 1, otherwise the written offset.
+//
+// Before the first unflushed record is acknowledged, the flag `loose` is synced to the `meta` database. After a power cut, only this flag
+// shows that acknowledged records may be missing.
+//
+// Example: the flushed offset is 10, the written offset is 15, and flush.messages is 1000. The ackable offset is 10 until the flag is
+// durable, and then 15. If flush.messages now changes to 1, the flag is cleared once the flushed offset reaches 15.
 
 import type { LogConfig } from '../config.ts'
 import { failLog } from './failure.ts'
 import type { LogState } from './state.ts'
 
-/** Records below are on disk, and recovery will find them there. */
+/** Records below this offset are flushed, and survive a crash. */
 export function flushedOffset({ writer, gapBarrier }: LogState): number {
   return Math.min(writer.flushedOffset, gapBarrier)
 }
 
-/** Records below may be acknowledged. */
+/** Records below this offset may be acknowledged. */
 export function ackableOffset(log: LogState): number {
   return acknowledgesUnflushed(log) ? Math.min(log.writer.writtenOffset, log.gapBarrier) : flushedOffset(log)
 }
@@ -21,10 +24,10 @@ export function acknowledgesUnflushed({ loose }: LogState): boolean {
   return loose.isWanted && loose.isDurable
 }
 
-/** To be called whenever the written or flushed offset has moved, or one of the conditions above has changed. */
+/** Stores due checkpoints and notifies the log's owner. Call it whenever the written, flushed or ackable offset may have moved. */
 export function progressed(log: LogState): void {
   const offset = flushedOffset(log)
-  // A checkpoint counts on the leader epochs of the records before it.
+  // A checkpoint must wait until the leader epochs are durable, because recovery does not rescan the records below it.
   if (log.epochWrites.count === 0) log.checkpoints.flushed(offset)
   unmarkLoose(log, offset)
   log.listener.progressed()
@@ -36,7 +39,7 @@ export function configureFlush({ loose, writer }: LogState, { flushMessages }: L
   loose.isWanted = isWanted
 }
 
-/** To be called with each append. */
+/** With flush.messages > 1, stores the flag `loose`, which says that a crash may lose acknowledged records. Called on each append. */
 export function markLoose(log: LogState): void {
   const { loose } = log
   if (!loose.isWanted || loose.isMarked) return
@@ -59,8 +62,9 @@ function unmarkLoose(log: LogState, offset: number): void {
 }
 
 /**
- * The next batch does not follow on the log's end. Records after the first gap are acknowledged only when `meta` says that this log has
- * gaps: else recovery would take the gap for damage.
+ * Called when a follower's next batch starts above its log end offset, because the leader's log is compacted. Recovery treats an offset gap
+ * as damage unless the flag `gaps` is stored. So if the log ends at 10 and the batch starts at 25, the ackable offset stops at 10 until the
+ * flag is durable.
  */
 export function noteGap(log: LogState): void {
   if (log.hasGaps) return
@@ -75,7 +79,7 @@ export function noteGap(log: LogState): void {
   )
 }
 
-/** Compaction is about to remove records. Settles when `meta` durably says that this log has gaps. */
+/** Stores the flag `gaps` before compaction removes records, so that recovery does not treat the missing offsets as damage. */
 export async function allowGaps(log: LogState): Promise<void> {
   if (!log.hasGaps) await log.directory.durable.setMark('gaps', true)
   log.hasGaps = true

@@ -10,7 +10,7 @@ export interface EpochEntry {
   readonly startOffset: number
 }
 
-/** -1 and -1: the log has no such epoch. */
+/** A leader epoch and its end offset. Both are -1 if the epoch is unknown. */
 export interface EpochEnd {
   readonly epoch: number
   readonly endOffset: number
@@ -27,25 +27,25 @@ export class LeaderEpochs {
     for (const entry of [...entries].sort((a, b) => a.epoch - b.epoch)) this.assign(entry.epoch, entry.startOffset)
   }
 
-  /** Sets the log whose end is the end of the latest epoch. Must be called before endOffsetFor. */
+  /** Sets the source of the log end offset, which `endOffsetFor` returns for the latest epoch. Call it before `endOffsetFor`. */
   follow(log: { readonly logEndOffset: number }): this {
     this.#log = log
     return this
   }
 
-  /** Another array after each change. The caller stores the changes. */
+  /** The entries, oldest first. Each change creates a new array, so callers can detect changes by identity. */
   get entries(): readonly EpochEntry[] {
     return this.#entries
   }
 
-  /** -1 when there is none. */
+  /** The latest leader epoch; -1 if the log has none. */
   get latestEpoch(): number {
     return this.#entries.at(-1)?.epoch ?? -1
   }
 
   /**
-   * The epoch begins, or its first batch arrives, at `startOffset`. Nothing changes if it is known and began at or before that offset. Else
-   * entries that contradict it are removed (later epochs, and epochs that start at or after it): they have no records.
+   * Records that `epoch` starts at `startOffset`. Does nothing if it is already the latest epoch and starts no later. Otherwise it first
+   * removes conflicting entries: those with the same or a higher epoch, or the same or a higher start offset.
    * @returns whether the entries changed
    */
   assign(epoch: number, startOffset: number): boolean {
@@ -59,11 +59,13 @@ export class LeaderEpochs {
   }
 
   /**
-   * The end of `epoch` in this log.
-   * - The latest epoch ends at the log's end, an earlier one where the next one starts.
-   * - For an unknown epoch between two known ones: the end of the one below.
-   * - For an epoch before all known ones: that epoch and the start of the first one, because its records are deleted.
-   * - For a later epoch than the latest, or -1: unknown.
+   * Finds the end offset of `epoch`, as OffsetForLeaderEpoch does. Example: epoch 2 starts at offset 10, epoch 5 at 30, and the log ends at
+   * 50.
+   * - Epoch 5 gives (5, 50): the latest epoch ends at the log end offset.
+   * - Epoch 2 gives (2, 30): an earlier epoch ends where the next one starts.
+   * - Epoch 3 gives (2, 30): an unknown epoch falls back to the known epoch below it.
+   * - Epoch 1 gives (1, 10): it is older than all entries, so it ends where the first one starts.
+   * - Epochs 6 and -1 give (-1, -1).
    */
   endOffsetFor(epoch: number): EpochEnd {
     const log = this.#log
@@ -80,7 +82,7 @@ export class LeaderEpochs {
     return this.#entries.findLast(entry => entry.startOffset <= offset)?.epoch ?? -1
   }
 
-  /** Removes the epochs that start at or after `endOffset`, because the log was cut there. @returns whether the entries changed */
+  /** Removes the epochs that start at or after `endOffset`, because the log was truncated there. @returns whether the entries changed */
   truncateFromEnd(endOffset: number): boolean {
     const kept = this.#entries.filter(entry => entry.startOffset < endOffset)
     if (kept.length === this.#entries.length) return false

@@ -1,4 +1,4 @@
-// Cuts, deletions, the swap of compacted files and the close of one log run one after another.
+// A lock per log. Truncation, segment deletion, compaction's file swap and closing take it, so they never overlap. Appends do not take it.
 
 import { DamagedLogError } from '../batches/walk.ts'
 import { reached } from '../segments/write-queue.ts'
@@ -6,8 +6,8 @@ import { failLog, foundDamage } from './failure.ts'
 import { type LogState, sizeOfLog } from './state.ts'
 
 /**
- * Runs the work after the one before. An error in it leaves the log half changed, so the node stops. A DamagedLogError does not stop it:
- * stored bytes are read before anything is changed.
+ * Runs `work` under the log's lock. An error stops the node, because it may leave the log half changed. A DamagedLogError only marks the
+ * log as damaged: it comes from a read, and reads happen before any change.
  */
 export function runExclusive<T>(log: LogState, work: () => Promise<T>): Promise<T> {
   const result = log.exclusive.then(work)
@@ -15,7 +15,7 @@ export function runExclusive<T>(log: LogState, work: () => Promise<T>): Promise<
   return result
 }
 
-/** As `runExclusive`, once everything that was appended is written. Records that a full disk gave up are cut off before the work begins. */
+/** Like `runExclusive`, but first waits until all queued batches are written, or discarded because the disk is full. */
 export async function runExclusiveAfterWrites<T>(log: LogState, work: () => Promise<T>): Promise<T> {
   if (log.refusal === undefined) await reached(log.writer, undefined)
   return runExclusive(log, async () => {

@@ -1,4 +1,4 @@
-// Producer state from stored batches, for recovery and cuts: they need it at an offset for which no snapshot is stored.
+// Rebuilds the producer state by replaying stored batches. Recovery and truncation need it at offsets that have no snapshot.
 
 import * as batch from '../../protocol/batch.ts'
 import { DamagedLogError, walkFile } from '../batches/walk.ts'
@@ -8,21 +8,22 @@ import type { Segment } from '../segments/segment.ts'
 import type { LogState } from './state.ts'
 
 export interface StoredProducers {
-  /** The state is that of the log up to here (exclusive). */
+  /** The snapshot covers the records below this offset. */
   readonly offset: number
   readonly bytes: Buffer
 }
 
-/** The producer state of an open log up to `endOffset`, where a batch ends. @throws DamagedLogError */
+/** Rebuilds the producer state of an open log as of `endOffset`, which must be a batch boundary. @throws DamagedLogError */
 export async function producersAt(log: LogState, endOffset: number): Promise<ProducerState> {
   const stored = await log.directory.catalog.loadProducerState(endOffset)
   return rebuildProducers(log.segments, endOffset, stored === undefined ? [] : [stored])
 }
 
 /**
- * The producer state of the log up to `endOffset`, where a batch ends: the newest usable snapshot, and the batches since then. A snapshot
- * from before the first segment is not usable: it lacks the batches that are deleted, so the next ones would look out of order.
- * @param stored  in ascending order
+ * Rebuilds the producer state as of `endOffset`, a batch boundary: loads the newest usable snapshot, and replays the batches after it.
+ * A snapshot from before the first segment is not usable. If it is at offset 50 and the first segment starts at 80, the batches 50-79
+ * cannot be replayed, so their producers' next sequences would look out of order.
+ * @param stored  snapshots, in ascending order of offset
  * @throws DamagedLogError
  */
 export async function rebuildProducers(
@@ -50,7 +51,11 @@ async function replayFrom(
   return state
 }
 
-/** @param ended  called for each transaction that ends in the range. @throws DamagedLogError */
+/**
+ * Applies the segment's batches in `range` to the producer state.
+ * @param ended  called for each transaction that ends in the range
+ * @throws DamagedLogError
+ */
 export async function replaySegment(
   segment: Segment,
   state: ProducerState,

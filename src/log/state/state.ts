@@ -1,6 +1,6 @@
 // The state of one partition's log, as plain data. The functions of src/log read and change it; PartitionLog owns and closes it.
 // Invariant: logStartOffset <= localStartOffset <= writer.flushedOffset <= writer.writtenOffset <= logEndOffset.
-// Appends are synchronous. Cuts, deletions, the swap of compacted files and the close run one after another (exclusive.ts).
+// Appends are synchronous. Truncation, segment deletion, compaction's file swap and closing run under the log's lock (exclusive.ts).
 
 import type { Env } from '../../env/env.ts'
 import type { LogConfig } from '../config.ts'
@@ -21,7 +21,7 @@ export interface SharedLogResources {
   readonly readAheads: ReadAheads
   readonly pace: CheckpointPace
   readonly producers: ProducerBudget
-  /** The size at which a disk budget closes segments; Infinity without one. */
+  /** A node-wide cap on segment.bytes, set if the node has a disk budget. Otherwise Infinity. */
   readonly segmentLimit: { readonly bytes: number }
   /** Stops the node. */
   fail(error: Error): void
@@ -36,16 +36,14 @@ export interface LogState {
    * abandoned: the files are about to be deleted, so errors with them are ignored. closed: the files are closed and nothing can be read.
    */
   phase: 'open' | 'abandoned' | 'closed'
-  /**
-   * Why appends are refused: the disk is full, the log is damaged, the node fails, or the log is closed. undefined: the log takes records.
-   */
+  /** The reason why appends are refused: a full disk, damage, an I/O failure, or a closed log. Undefined while appends are accepted. */
   refusal: Error | undefined
-  /** Settles when the last piece of exclusive work is done; never rejects. */
+  /** The log's lock (exclusive.ts): resolves when the last queued task has finished. It never rejects. */
   exclusive: Promise<unknown>
-  /** While the log is being cut or emptied: its size before that, in bytes. Otherwise 0. */
+  /** During a truncation, the size that the log had before it, in bytes. Otherwise 0. */
   bytesBeforeTruncation: number
 
-  /** Oldest first. Each ends where the next one begins; the last one takes the appends. */
+  /** The local segments, oldest first. Each ends where the next one starts, and the last one is the active segment. */
   segments: Segment[]
   /** The first offset that may be read. */
   logStartOffset: number
@@ -59,57 +57,59 @@ export interface LogState {
   readonly reads: ReadState
   readonly checkpoints: Checkpoints
 
-  /** The producers of all records below `logEndOffset`. Replaced only by `replaceProducers`. */
+  /** The producer state as of `logEndOffset`. Assign it only through `replaceProducers`. */
   producers: ProducerState
-  /** The highest high watermark that the log was given: transactions that ended below are complete. */
+  /** The high watermark as last reported to the log. Transactions whose marker is below it are complete. */
   replicatedOffset: number
   readonly epochs: LeaderEpochs
   readonly epochWrites: EpochWrites
 
-  /** Whether `meta` says that this log has segments. */
+  /** True once the `meta` database records that this log's first segment file was created. */
   isCreated: boolean
-  /** Offsets may be missing between batches. */
+  /** True if compaction may have left offset gaps between batches. */
   hasGaps: boolean
-  /** No offset from here on is acknowledged: the mark of a gap there is not durable yet. Infinity when no such mark is being written. */
+  /** Caps the ackable offset at the log's first offset gap until the flag `gaps` is durable (see `noteGap`). Otherwise Infinity. */
   gapBarrier: number
   readonly loose: LooseMark
-  /** The mark `startLost` in `meta`: the log start is later than it should be. */
+  /** True if the log's first segments were lost, so that its start offset is too high. Stored as the flag `startLost`. */
   hasLostStart: boolean
-  /** The mark `uncompared` is set in `meta`, or is being written. */
+  /**
+   * True from when this leader starts to check whether another replica has a more complete log, until that check ends. Stored in `meta`.
+   */
   isUncompared: boolean
 }
 
-/** Tells the owner of the log. Never called from within a call to the log. */
+/** Callbacks to the log's owner. They never run synchronously inside one of the owner's calls to the log. */
 export interface LogListener {
-  /** The written or flushed offset moved, or unwritten records were given up. */
+  /** Called when the written or flushed offset has moved, or when unwritten records were discarded. */
   progressed(): void
-  /** Stored bytes are not what was written. */
+  /** Called when a read finds damaged bytes in a segment file. */
   damaged(error: Error): void
 }
 
 /** Where a sequential reader stopped. */
 export interface ReadCursor {
   readonly segment: Segment
-  /** In the segment's file. */
+  /** Byte position of the reader's next batch in the segment file. */
   readonly position: number
-  /** When the reader had its answer. */
+  /** Time when the reader got its last response. */
   at: number
-  /** The records that the reader will ask for next, if it reads fast. */
+  /** The prefetch of the reader's next batches. Only fast readers get one. */
   ahead: ReadAhead | undefined
 }
 
 export interface ReadState {
-  /** Where sequential readers stopped, by the offset that they ask for next. */
+  /** The positions of sequential readers, keyed by their next fetch offset. */
   cursors: Map<number, ReadCursor> | undefined
-  /** Pending while compaction replaces segment files. */
+  /** Set while compaction replaces segment files. It resolves when the new files are in place. */
   replacing: Promise<void> | undefined
-  /** How often segment files were replaced. */
+  /** Number of times that compaction has replaced segment files. */
   replacedCount: number
 }
 
-/** Writes of the leader epochs to `meta`. */
+/** Tracks the writes of leader epochs to the `meta` database. */
 export interface EpochWrites {
-  /** How many are under way; 0: `meta` durably holds what `epochs` says. */
+  /** Number of writes in progress. At 0, all of the log's leader epochs are durable. */
   count: number
   hasFailed: boolean
   /** Called when `count` is 0 again, or a write failed. */
@@ -117,20 +117,20 @@ export interface EpochWrites {
 }
 
 /**
- * The mark `loose` in `meta`: this log has acknowledged records that were written and not flushed. After a power cut nothing else could
- * tell. Rules: ackable.ts.
+ * State of the stored flag `loose`. The flag says that this log acknowledges unflushed records, so that a power cut may lose acknowledged
+ * records. ackable.ts has the rules.
  */
 export interface LooseMark {
-  /** The topic's flush.messages is not 1: unflushed records are acknowledged as soon as the mark is durable. */
+  /** True if the topic's flush.messages is not 1. Unflushed records are then acknowledged as soon as the flag is durable. */
   isWanted: boolean
-  /** The mark is in `meta`, or is being written. */
+  /** True if the flag is stored, or its write is in progress. */
   isMarked: boolean
   isDurable: boolean
-  /** Unflushed records were acknowledged up to here. The mark is removed once all of them are flushed. */
+  /** The written offset when flush.messages changed back to 1. The flag is cleared once the log is flushed up to this offset. */
   acknowledgedTo: number
 }
 
-/** Counts the new state in the node's budget, and the old one no longer. */
+/** Replaces the log's producer state, for example after a truncation, and updates the node's count of producers. */
 export function replaceProducers(log: LogState, producers: ProducerState): void {
   log.shared.producers.drop(log.producers)
   log.producers = producers

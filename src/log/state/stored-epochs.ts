@@ -1,4 +1,4 @@
-// Changes of a log's leader epochs, written to `meta` as they happen.
+// Changes a log's leader epochs, and writes each change to the `meta` database at once.
 
 import { progressed } from './ackable.ts'
 import type { LeaderEpochs } from './epochs.ts'
@@ -6,8 +6,8 @@ import { failLog } from './failure.ts'
 import type { LogState } from './state.ts'
 
 /**
- * A batch of this epoch, or the epoch's beginning, comes at the log's end, or after a gap there. The log's first epoch begins at the log's
- * end even before a gap: compaction removed the records that were there, and their epochs are unknown.
+ * Records the start offset of `epoch`, if it is a new leader epoch. If the log ends at 10 and the epoch's first batch starts at 25, after a
+ * compaction gap, the epoch starts at 25. But a log's very first epoch starts at 10, because no earlier epoch covers the gap.
  */
 export function noteEpoch(log: LogState, epoch: number, baseOffset: number): void {
   const { latestEpoch } = log.epochs
@@ -16,7 +16,7 @@ export function noteEpoch(log: LogState, epoch: number, baseOffset: number): voi
   changeEpochs(log, epochs => epochs.assign(epoch, startOffset))
 }
 
-/** Settles when `meta` durably holds the present epochs, or a write of them failed: the node stops then. */
+/** Resolves when the current leader epochs are durable. It also resolves if their write fails, which stops the node. */
 export function epochsStored({ epochWrites }: LogState): Promise<void> {
   return epochWrites.count === 0 || epochWrites.hasFailed
     ? Promise.resolve()
@@ -40,7 +40,7 @@ export function changeEpochs(log: LogState, change: (epochs: LeaderEpochs) => vo
       progressed(log)
     },
     (error: Error) => {
-      // The write stays counted, so that no record of its epoch is acknowledged.
+      // `count` is not decremented, so that no checkpoint is stored for records whose leader epoch is not durable.
       epochWrites.hasFailed = true
       failLog(log, error)
       wake(log)

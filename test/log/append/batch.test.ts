@@ -179,7 +179,7 @@ describe('a compacted topic', () => {
     expect(validateBatch(b, config, CLIENT)).toMatchObject({ errorCode: 87, recordErrors: [{ batchIndex: 1 }, { batchIndex: 3 }] })
   })
 
-  test('answers INVALID_TIMESTAMP if a timestamp is wrong as well', () => {
+  test('returns INVALID_TIMESTAMP if a timestamp is wrong as well', () => {
     const b = encodeBatch({ records: [record('a', { key: null }), record('b', { timestamp: NOW * 2 })], codec: 0 })
     expect(validateBatch(b, config, CLIENT)).toMatchObject({ errorCode: 32, recordErrors: [{ batchIndex: 0 }, { batchIndex: 1 }] })
   })

@@ -16,7 +16,7 @@ describe('the records of a produce request', () => {
     ['less than a length field', good.subarray(0, 11)],
     ['an incomplete second batch', good.subarray(0, good.length - 1)],
     ['a few bytes that end before the magic byte', Buffer.concat([good.subarray(0, 12), Buffer.alloc(2)])],
-  ])('may have %s behind the first batch, which is dropped', (_, rest) => {
+  ])('may have %s after the first batch, which is dropped', (_, rest) => {
     const result = readSingleBatch(Buffer.concat([good, rest]), 9)
     expect(result.ok && result.batch.equals(good)).toBe(true)
   })

@@ -68,7 +68,7 @@ describe('cleaning a batch', () => {
     expect(recordTexts(cleaned([batchOf('-=1 a=2')]) as Buffer)).toEqual(['1@5001 a=2'])
   })
 
-  test('keeps records behind the last offset of the map, whatever their keys', () => {
+  test('keeps records after the last offset of the map, whatever their keys', () => {
     const map = keyMap()
     noteKeys(batchOf('a=1', { baseOffset: 1 }), 0, map, { fromOffset: 0 })
     expect(cleanBatch(batchOf('a=2 a=3', { baseOffset: 2 }), 0, { map, now: NOW, deleteRetentionMs: DAY }, false)).toBeUndefined()

@@ -61,7 +61,7 @@ test.each([true, false])(
   },
 )
 
-test('batches behind the last offset of the map stay as they are', () => {
+test('batches after the last offset of the map stay as they are', () => {
   expect(clean([written(10), marker(12, false)], { latestOffset: 9 })).toEqual(['records', undefined])
   expect(clean([marker(12, false)], { latestOffset: 9 })).toEqual([undefined])
 })

@@ -49,7 +49,7 @@ describe.each([
   ['a kill', false],
   ['a power cut', true],
 ])('after %s', (_, power) => {
-  test.each([1, 3])('at any step of a cleaning, the log is sound (seed %i)', async seed => {
+  test.each([1, 3])('at any step of a cleaning, the log is intact (seed %i)', async seed => {
     for (let at = 0, wasReached = true; wasReached; at++) {
       wasReached = false
       const lab = labOf(100 * seed + at)

@@ -36,7 +36,7 @@ async function intactSetAside({ env: { disk } }: Lab): Promise<unknown[]> {
   return Promise.all((await listSetAside(disk, DIRECTORY)).map(entry => countIntact(disk, entry)))
 }
 
-test('the records behind a flipped bit near the end are set aside and named', () =>
+test('the records after a flipped bit near the end are set aside and named', () =>
   inLab(async lab => {
     await appendEach(lab, 10)
     kill(lab)

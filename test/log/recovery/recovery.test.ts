@@ -88,7 +88,7 @@ describe('a torn tail', () => {
     })
   })
 
-  test('is set aside together with the segments behind it', async () => {
+  test('is set aside together with the segments after it', async () => {
     const lab = new Lab(2, { config: { segmentBytes: 400 } })
     await lab.run(async () => {
       await lab.open()
@@ -236,7 +236,7 @@ describe('corruption', () => {
     })
   })
 
-  test('a missing segment in the middle is corruption, and the segments behind it are set aside', async () => {
+  test('a missing segment in the middle is corruption, and the segments after it are set aside', async () => {
     const lab = new Lab(9, { config: { segmentBytes: 400 } })
     await lab.run(async () => {
       await lab.open()

@@ -30,7 +30,7 @@ test('after a power cut an ackable record exists, or the log is marked as having
   }
 })
 
-test('a producer snapshot from behind the log end is not used', async () => {
+test('a producer snapshot from beyond the log end is not used', async () => {
   const future = new ProducerState()
   const batch = { producerId: 7, producerEpoch: 0, timestamp: 1, transactional: false, baseOffset: 8, lastOffset: 9 }
   future.apply({ type: 'data', firstSequence: 0, lastSequence: 1, leaderEpoch: 0, ...batch })

@@ -435,7 +435,7 @@ test.each(['ENOSPC', 'EDQUOT', 'ECORRUPT'] as const)(
   },
 )
 
-test('a close during which the disk fails is not orderly', async () => {
+test('a close during which the disk fails is not clean', async () => {
   const lab = new Lab(8)
   await lab.run(async () => {
     await lab.open()

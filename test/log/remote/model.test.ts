@@ -157,7 +157,7 @@ class History {
   }
 }
 
-test('a log with remote segments answers as one without them', async () => {
+test('a log with remote segments gives the same results as one without them', async () => {
   let remoteCount = 0
   for (let seed = 1; seed <= 8; seed++) {
     const lab = new TieredLab(seed, { cacheBytes: 300_000 })

@@ -101,7 +101,7 @@ describe('retention of the whole log', () => {
       { config: { retentionBytes: 1400 } },
     ))
 
-  test('does not take remote records of unknown age, nor old ones behind them', () =>
+  test('does not take remote records of unknown age, nor old ones after them', () =>
     withRemote(
       async lab => {
         await lab.expireLocal()
@@ -220,7 +220,7 @@ describe('reading remote records', () => {
     ))
 })
 
-test('a cut among the remote records empties both tiers, and keeps the log start', () =>
+test('a truncation into the remote records empties both tiers, and keeps the log start', () =>
   withRemote(async lab => {
     await lab.expireLocal()
     await lab.log.setLogStartOffset(3)

@@ -81,7 +81,7 @@ test('nothing is read ahead for a slow reader', async () => {
   })
 })
 
-test('records that were read ahead and then cut off are not returned', async () => {
+test('records that were read ahead and then truncated are not returned', async () => {
   const reading = new Reading(43)
   await reading.run(async () => {
     for (let i = 0; i < 3; i++) await reading.next(10)
