@@ -165,3 +165,20 @@ test('a log that starts in the middle of a batch accepts it and has it after a p
     )
   }
 })
+
+test.each([1, 2, 3, 4, 5, 6])('a record appended after a roll and a copy to set-aside survives a power cut (seed %i)', seed =>
+  inLab(
+    async lab => {
+      lab.append(['a'])
+      await lab.acked()
+      await lab.log.closeSegmentBelow(1)
+      await lab.log.setAsideTail(0)
+      lab.append(['b'])
+      await lab.acked()
+      await lab.crash({ power: true })
+      expect(lab.log.logEndOffset).toBe(2)
+    },
+    {},
+    seed,
+  ),
+)

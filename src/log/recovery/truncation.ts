@@ -75,8 +75,10 @@ export async function setAsideTail(log: LogState, upTo: number): Promise<string 
   const offset = truncationOffset(log, upTo)
   const at = segmentAt(segments, offset)
   const { position } = await findTruncationPoint(segments[at]!, offset)
+  // A segment that was just rolled has no file yet. Copying it would create one, and the writer would then skip the directory sync.
+  const tail = segments.slice(at).filter(segment => segment.exists)
   try {
-    return await directory.setAside.copyEnd(directory.folderName, segments.slice(at), position)
+    return await directory.setAside.copyEnd(directory.folderName, tail, position)
   } catch (error) {
     if (isFullDisk(error)) return error
     throw error
