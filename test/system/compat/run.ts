@@ -1,4 +1,5 @@
-// npm run prove -- compat: tests many clients with one broker. By default this is Ottla, started by its command line with a new data directory.
+// npm run prove -- compat: tests many clients with one broker. By default this is Ottla, started by its command line with a new data
+// directory.
 // --bootstrap runs the same checks with any other broker, such as Apache Kafka, to verify the checks themselves.
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'

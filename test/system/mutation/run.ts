@@ -1,4 +1,5 @@
-// npm run prove -- mutate: plants the bugs of mutants.ts one at a time in a copy of the repository, and prints which check found each of them.
+// npm run prove -- mutate: plants the bugs of mutants.ts one at a time in a copy of the repository, and prints which check found each of
+// them.
 // The repository itself is not changed.
 
 import { spawnSync } from 'node:child_process'

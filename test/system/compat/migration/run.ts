@@ -1,4 +1,5 @@
-// npm run prove -- migration: programs with public libraries that import kafkajs run unchanged with the package `ottla-kafkajs` in its place.
+// npm run prove -- migration: programs with public libraries that import kafkajs run unchanged with the package `ottla-kafkajs` in its
+// place.
 // Each program runs first with kafkajs and then with the package, which is installed from its tarball, and has to print the same.
 
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
