@@ -9,17 +9,14 @@ import { benchCleanTests } from './load/clean-tests.ts'
 import { benchCompaction } from './load/compaction.ts'
 import { benchConsume } from './load/consume.ts'
 import { benchFailover } from './load/failover.ts'
-import { benchGroups } from './load/groups.ts'
 import { benchClusterLatency, benchLatency } from './load/latency.ts'
 import { benchClusterProduce, benchClusterProduceSmall, benchProduce, benchProduceSmall } from './load/produce.ts'
-import { benchSessions } from './load/sessions.ts'
 import { benchTail } from './load/tail.ts'
 import { benchTls } from './load/tls.ts'
 import { benchClusterTransactions, benchTransactions } from './load/transactions.ts'
 import { benchCommits } from './raw/commits.ts'
 import { benchCores } from './raw/cores.ts'
 import { benchSimulation } from './sim/simulation.ts'
-import { benchClusterPartitions } from './start/cluster-partitions.ts'
 import { benchConsole } from './start/console.ts'
 import { benchClusterIdle, benchIdle } from './start/idle.ts'
 import { benchPartitions } from './start/partitions.ts'
@@ -53,10 +50,8 @@ export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = 
   tail: benchTail,
   tiered: benchTiered,
   'tiered-tail': benchTieredTail,
-  sessions: benchSessions,
   consume: benchConsume,
   tls: benchTls,
-  groups: benchGroups,
   members: benchMembers,
   commits: benchCommits,
   compaction: benchCompaction,
@@ -70,7 +65,6 @@ export const CELLS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = 
   'cluster-produce-small': benchClusterProduceSmall,
   'cluster-latency': benchClusterLatency,
   'cluster-transactions': benchClusterTransactions,
-  'cluster-partitions': benchClusterPartitions,
   'cluster-idle': benchClusterIdle,
   distance: benchDistance,
   simulation: benchSimulation,

@@ -9,6 +9,8 @@ export interface ManualRow {
   readonly unit: 'ms' | 'MB' | 'MB/s' | 's/GB'
   /** The row that has Apache Kafka's figure, if that is another one. */
   readonly kafkaId?: string
+  /** The wait at which a round is given up. */
+  readonly givenUpMs?: number
   /** Heading of its column in the README, if it stands there too. */
   readonly readme?: string
 }
@@ -17,17 +19,27 @@ export const MANUAL_ROWS: readonly ManualRow[] = [
   { id: 'start.time', what: 'Start, until the first record is read', unit: 'ms', readme: 'start' },
   { id: 'idle.rss', what: 'Memory when idle', unit: 'MB', readme: 'memory when idle' },
   { id: 'failover.time', what: 'Failover after the leader is killed', unit: 'ms', readme: 'failover after `kill -9`' },
+  { id: 'hung-leader.java', what: "Failover after the leader's disk hangs", unit: 'ms', givenUpMs: 60_000 },
   { id: 'members.leave', what: 'Rebalance after a member leaves', unit: 'ms' },
   { id: 'clean-tests.kafka', what: 'One test in Node, with a new topic and group', unit: 'ms', readme: 'one test' },
   { id: 'java.first', what: 'JUnit: first test has its broker', unit: 'ms' },
-  { id: 'produce.paged.rate', what: 'One producer, neither flushes', unit: 'MB/s' },
   { id: 'produce.flushed.rate', kafkaId: 'produce.paged.rate', what: 'One producer, only Ottla flushes', unit: 'MB/s' },
-  { id: 'cores.large.all.rate', what: 'Writes on all cores, neither flushes', unit: 'MB/s' },
   { id: 'consume.rate', what: 'One consumer in a group', unit: 'MB/s' },
   { id: 'catch-up.warm.cpu', what: 'CPU time for reading old records', unit: 's/GB' },
-  { id: 'tail.groups', what: 'CPU time for one producer and eight groups', unit: 's/GB' },
   { id: 'latency.paged.p99', what: 'p99 latency, neither flushes', unit: 'ms' },
   { id: 'latency.flushed.p50', kafkaId: 'latency.paged.p50', what: 'Median latency, only Ottla flushes', unit: 'ms' },
+  {
+    id: 'cluster-produce.flushed.rate',
+    kafkaId: 'cluster-produce.paged.rate',
+    what: 'Three replicas: one producer, only Ottla flushes',
+    unit: 'MB/s',
+  },
+  {
+    id: 'cluster-latency.flushed.p50',
+    kafkaId: 'cluster-latency.paged.p50',
+    what: 'Three replicas: median latency, only Ottla flushes',
+    unit: 'ms',
+  },
 ]
 
 export const MANUAL_IDS: ReadonlySet<string> = new Set(MANUAL_ROWS.flatMap(({ id, kafkaId }) => [id, kafkaId ?? id]))
@@ -51,13 +63,17 @@ export function manualFigures(figures: readonly Figure[]): ManualFigure[] {
 }
 
 /** Names the broker that is ahead, and by how much. Differences below a fifth are within the spread between runs. */
-export function aheadOf({ lead }: ManualFigure): { readonly who: 'Ottla' | 'Kafka' | undefined; readonly text: string } {
+export function aheadOf(figure: ManualFigure): { readonly who: 'Ottla' | 'Kafka' | undefined; readonly text: string } {
+  const { lead } = figure
   if (lead === undefined) return { who: undefined, text: '' }
   const times = Math.max(lead, 1 / lead)
   if (times < 1.2) return { who: undefined, text: 'about equal' }
   const who = lead > 1 ? 'Ottla' : 'Kafka'
-  return { who, text: `${who}, ${times.toFixed(times < 10 ? 1 : 0)}×` }
+  return { who, text: `${who}, ${overOf(figure)}${times.toFixed(times < 10 ? 1 : 0)}×` }
 }
+
+/** Kafka's figure is only a lower bound if its rounds were given up. */
+const overOf = ({ kafka, givenUpMs }: ManualFigure): string => (kafka !== undefined && median(kafka) === givenUpMs ? 'over ' : '')
 
 /** Formats the median with its unit, and the range of the rounds if asked for. Times from a second on are in seconds. */
 export function amount(values: readonly number[] | undefined, unit: ManualRow['unit'], { withRange }: { withRange: boolean }): string {
@@ -73,7 +89,7 @@ export function amount(values: readonly number[] | undefined, unit: ManualRow['u
 export function manualTable(figures: readonly ManualFigure[]): string[][] {
   const rows = figures.map(figure => {
     const { what, ottla, kafka, unit } = figure
-    const theirs = ottla !== undefined && kafka === undefined ? '–' : amount(kafka, unit, { withRange: true })
+    const theirs = ottla !== undefined && kafka === undefined ? '–' : overOf(figure) + amount(kafka, unit, { withRange: true })
     return [what, amount(ottla, unit, { withRange: true }), theirs, aheadOf(figure).text]
   })
   return [['', 'Ottla', 'Apache Kafka', 'ahead'], ...rows]

@@ -2,7 +2,8 @@
 import { filled, markdown } from '../build/generated-blocks.ts'
 import { clientTable, savedClients } from './clients/table.ts'
 import { fastestTable } from './fastest/table.ts'
-import { amount, MANUAL_ROWS, type ManualFigure, manualFigures, manualTable } from './manual.ts'
+import { amount, type ManualFigure, manualFigures, manualTable } from './manual.ts'
+import { PAGE_IDS } from './page.ts'
 import { picture } from './picture.ts'
 import { type Figure, goalText, type Origin, ratioText, spread } from './results.ts'
 import { savedFigures } from './saved.ts'
@@ -13,6 +14,7 @@ const COMMAND = 'npm run bench -- --report'
 export function report(): Map<string, string> {
   const [ofManual, all, clients] = [savedFigures('manual'), savedFigures('all'), savedClients()]
   const manual = manualFigures(ofManual)
+  const shown = all.filter(({ row }) => PAGE_IDS.has(row.id))
   return new Map([
     filled('README.md', COMMAND, { figures: readmeTable(manual, ofManual[0]!.origin) }),
     filled('docs/operate/performance.md', COMMAND, {
@@ -21,7 +23,7 @@ export function report(): Map<string, string> {
     ['docs/screens/performance.svg', picture(manual)],
     filled('bench/README.md', COMMAND, {
       fastest: fastestTable(all),
-      figures: `${allRows(all)}\n\n${origins(all)}`,
+      figures: `${allRows(shown)}\n\n${origins(shown)}`,
       clients: clients === undefined ? '' : `${clientTable(clients.clients)}\n\n${origins([{ origin: clients }])}`,
     }),
   ])
@@ -38,13 +40,10 @@ function readmeTable(figures: readonly ManualFigure[], { kafka }: Origin): strin
   return markdown(rows, `---${'|--:'.repeat(columns.length)}`)
 }
 
-/** A figure of the manual stands only there. Its ratio stays if the manual compares it with another row of Kafka. */
 function allRows(figures: readonly Figure[]): string {
   const rows = figures.map((figure, i) => {
     const { row, values } = figure
     const what = row.what === figures[i - 1]?.row.what ? '' : row.what
-    const ofManual = MANUAL_ROWS.find(({ id, kafkaId }) => id === row.id || kafkaId === row.id)
-    if (ofManual !== undefined) return [what, row.unit, 'see Performance', '', ofManual.kafkaId ? ratioText(figure) : '', goalText(figure)]
     return [what, row.unit, spread(values.ottla), spread(values.kafka), ratioText(figure), goalText(figure)]
   })
   return markdown([['what', 'unit', 'Ottla', 'Apache Kafka', 'ratio', 'goal'], ...rows], '---|---|--:|--:|--:|--:')

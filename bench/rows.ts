@@ -151,16 +151,6 @@ function nodeInProcess(id: string, where: string): Row[] {
   })
 }
 
-function groups(id: string, how: string, ratio?: number): Row[] {
-  const goal = ratio === undefined ? {} : { ratio }
-  return [
-    { id: `groups.${id}.join`, what: `8 members join a group → stable, ${how}`, unit: 'ms', better: 'lower', ...goal },
-    { id: `groups.${id}.leave`, what: `one leaves → stable, ${how}`, unit: 'ms', better: 'lower', ...goal },
-    { id: `groups.${id}.rolling`, what: `7 members restarted one by one, ${how}`, unit: 'ms', better: 'lower', ...goal },
-    { id: `groups.${id}.cpu`, what: `all of it, ${how}`, unit: 'broker CPU ms', better: 'lower' },
-  ]
-}
-
 function scale(name: string, what: string): Row[] {
   return [
     { id: `scale.${name}.cpu`, what, unit: 'times the CPU', better: 'lower', limit: 11 },
@@ -259,8 +249,6 @@ export const ROWS: readonly Row[] = [
   ...tiered('local', 'read a topic on the disk of the same node'),
   ...tieredTail('without'),
   ...tieredTail('with'),
-  { id: 'sessions.incremental', what: 'fetch of 1,000 partitions, one with data, in a session', unit: 'broker CPU µs', better: 'lower' },
-  { id: 'sessions.full', what: 'fetch of 1,000 partitions, one with data, without a session', unit: 'broker CPU µs', better: 'lower' },
   { id: 'consume.rate', what: 'consume in a group, 1 KiB × 16 partitions', unit: 'MB/s', better: 'higher', ratio: 0.9 },
   { id: 'consume.cpu', what: 'consume in a group, 1 KiB × 16 partitions', unit: 'broker CPU-s/GB', better: 'lower' },
   { id: 'consume.rss', what: 'consume in a group, 1 KiB × 16 partitions', unit: 'RSS MB then', better: 'lower' },
@@ -268,8 +256,6 @@ export const ROWS: readonly Row[] = [
   { id: 'tls.produce.cpu', what: 'over TLS: produce 1 KiB × 16 partitions, page cache', unit: 'broker CPU-s/GB', better: 'lower' },
   { id: 'tls.consume.rate', what: 'over TLS: consume 1 KiB × 16 partitions in a group', unit: 'MB/s', better: 'higher' },
   { id: 'tls.consume.cpu', what: 'over TLS: consume 1 KiB × 16 partitions in a group', unit: 'broker CPU-s/GB', better: 'lower' },
-  ...groups('quick', 'heartbeats every 20 ms', 0.6),
-  ...groups('usual', 'heartbeats every 3 s'),
   { id: 'members.leave', what: 'consumer protocol: one of 4 members leaves → stable', unit: 'ms', better: 'lower', limit: 500 },
   { id: 'members.join', what: 'consumer protocol: a fourth member joins → stable', unit: 'ms', better: 'lower', limit: 500 },
   { id: 'members.idle-10', what: 'consumer protocol: 10 idle members', unit: 'CPU, of a core in %', better: 'lower' },
@@ -311,9 +297,6 @@ export const ROWS: readonly Row[] = [
   ...load('cluster-produce-small', '3 nodes: produce 100 B × 16 partitions, RF 3, acks=all', 1.5),
   ...latency('cluster-latency', '3 nodes: one in flight, 100 B, RF 3, acks=all'),
   ...transactions('cluster-transactions', '3 nodes: 8 producers, transactions of 10 × 100 B in 2 partitions, RF 3'),
-  { id: 'cluster-partitions.create', what: '3,000 partitions RF 3: created → all replicas in sync', unit: 's', better: 'lower' },
-  { id: 'cluster-partitions.rss', what: '3,000 partitions RF 3', unit: 'RSS MB of 3 nodes', better: 'lower' },
-  { id: 'cluster-partitions.restart', what: '3,000 partitions RF 3: start of a node → all replicas in sync', unit: 's', better: 'lower' },
   { id: 'cluster-idle.rss', what: '3 nodes idle, no topic', unit: 'RSS MB of 3 nodes', better: 'lower' },
   { id: 'cluster-idle.cpu', what: '3 nodes idle, no topic', unit: 'CPU % of a core a node', better: 'lower', limit: 1 },
   ...distance('2', 'round trips of 2 ms'),

@@ -9,6 +9,7 @@ import { Bench } from './bench.ts'
 import { CELLS } from './cells.ts'
 import { fastestTable } from './fastest/table.ts'
 import { MANUAL_CELLS, MANUAL_IDS, manualFigures, manualTable } from './manual.ts'
+import { PAGE_CELLS } from './page.ts'
 import { localKafka, stopAll } from './peers.ts'
 import { report } from './report.ts'
 import { aligned, type Figure, type PeerName, table, tableOfBuilds, tableOfPeers } from './results.ts'
@@ -20,7 +21,7 @@ const FAULT_NAMES = Object.keys(FAULT_CELLS)
 
 const HELP = `npm run bench [-- options]
 Measures the rows of docs/operate/performance.md beside Apache Kafka, in 15 to 20 minutes.
-  --all              the rows of bench/README.md instead: every cell in full, in about two hours
+  --all              the rows of bench/README.md too, in about two hours
   --only CELL,CELL   these cells alone: ${NAMES.join(', ')}
                      "faults" stands for the cells from ${FAULT_NAMES[0]} to ${FAULT_NAMES.at(-1)}
   --peers NAME,NAME  the brokers in those cells: ottla, kafka, and with --against: other, mixed (a cluster with nodes of both builds)
@@ -68,7 +69,10 @@ if (values.help) {
   process.stdout.write(HELP)
   process.exit(0)
 }
-const wanted = values.only?.split(',').flatMap(name => (name === 'faults' ? FAULT_NAMES : name)) ?? (values.all ? NAMES : [...MANUAL_CELLS])
+const wanted = values.only?.split(',').flatMap(name => (name === 'faults' ? FAULT_NAMES : name)) ?? [
+  ...MANUAL_CELLS,
+  ...(values.all ? PAGE_CELLS : []),
+]
 const unknown = wanted.filter(name => !NAMES.includes(name))
 if (unknown.length > 0) refuse(`--only ${unknown.join(',')}: there are ${NAMES.join(', ')}`)
 const rounds = values.rounds === undefined ? undefined : Number(values.rounds)
@@ -97,7 +101,7 @@ async function measure(): Promise<string[]> {
   const failures: string[] = []
   const whole: Figure[] = []
   for (const name of NAMES.filter(name => wanted.includes(name))) {
-    bench.enter(name, { inFull: values.all || !MANUAL_CELLS.has(name) })
+    bench.enter(name, { inFull: values.all || !MANUAL_CELLS.has(name) || FAULT_NAMES.includes(name) })
     try {
       await CELLS[name]!(bench)
     } catch (error) {
@@ -109,7 +113,13 @@ async function measure(): Promise<string[]> {
     const figures = bench.results.figures().filter(({ row }) => row.id.startsWith(`${name}.`) && (bench.inFull || MANUAL_IDS.has(row.id)))
     whole.push(...figures)
     // A run that is interrupted keeps the figures of its finished cells.
-    if (isSaved) save(bench.inFull ? 'all' : 'manual', peers === undefined ? figures : withSavedPeers('all', figures))
+    if (!isSaved) continue
+    const saved = peers === undefined ? figures : withSavedPeers('all', figures)
+    if (bench.inFull) save('all', saved)
+    save(
+      'manual',
+      saved.filter(({ row }) => MANUAL_IDS.has(row.id)),
+    )
   }
   print(whole)
   return failures
@@ -120,7 +130,7 @@ function print(figures: readonly Figure[]): void {
   const say = (text: string) => process.stdout.write(`\n${text.trimEnd()}\n`)
   if (peers !== undefined) say(tableOfPeers(figures, peers))
   else if (against !== undefined) say(tableOfBuilds(figures))
-  else if (figures.some(({ row }) => !MANUAL_IDS.has(row.id))) say(table(figures))
+  else if (values.all || values.only !== undefined) say(table(figures))
   else say(aligned(manualTable(manualFigures(figures).filter(({ ottla }) => ottla !== undefined))))
   if (figures.some(({ values }) => values.floor !== undefined)) say(fastestTable(figures))
   if (values.quick) say('A trial: loads are smaller than the rows say. Nothing was saved.')

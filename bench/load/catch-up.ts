@@ -10,7 +10,7 @@ const PARTITIONS = 16
 const RECORD_BYTES = 1024
 
 export async function benchCatchUp(bench: Bench): Promise<void> {
-  const count = bench.quick ? 500_000 : bench.inFull ? 3_000_000 : 2_000_000
+  const count = bench.quick ? 500_000 : 2_000_000
   const probe = await bench.probe()
   await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`], withFastest: true }, async peers => {
     for (const peer of peers) {

@@ -9,7 +9,7 @@ const PARTITIONS = 16
 const RECORD_BYTES = 1024
 
 export async function benchConsume(bench: Bench): Promise<void> {
-  const count = bench.quick ? 200_000 : bench.inFull ? 3_000_000 : 2_000_000
+  const count = bench.quick ? 200_000 : 2_000_000
   await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`], withFastest: true }, async peers => {
     for (const peer of peers) {
       await withAdmin(peer, admin => admin.createTopics([{ name: TOPIC, numPartitions: PARTITIONS }]))

@@ -19,7 +19,7 @@ export async function benchTail(bench: Bench): Promise<void> {
   await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`], kafka: ['group.initial.rebalance.delay.ms=0'] }, async peers => {
     // Round 0 is a warm-up for both brokers.
     for (let round = 0; round <= bench.rounds(5); round++) {
-      for (const { id, readerCount, perSecond } of bench.inFull ? LOADS : LOADS.slice(-1)) {
+      for (const { id, readerCount, perSecond } of LOADS) {
         const records = seconds * perSecond
         for (const peer of peers) {
           const topic = `tail-${id}-${round}`

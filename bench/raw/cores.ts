@@ -25,16 +25,16 @@ const LOADS = [
 
 export async function benchCores(bench: Bench): Promise<void> {
   const all = /Cpus_allowed_list:\s+(\S+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!
-  const cores = bench.inFull ? { one: String(Number.parseInt(all, 10)), all } : { all }
+  const cores = { one: String(Number.parseInt(all, 10)), all }
   const probe = await bench.probe()
   const bytes = bench.quick ? 3e8 : 1e9
   await bench.withPeers({ ottla: [`log.flush.interval.messages=${NEVER}`], kafka: ['log.segment.delete.delay.ms=0'] }, async peers => {
-    for (const load of bench.inFull ? LOADS : LOADS.slice(0, 1)) {
+    for (const load of LOADS) {
       // Round 0 is a warm-up for both brokers.
       for (let round = 0; round <= bench.rounds(5); round++) {
         for (const [id, list] of Object.entries(cores)) {
           for (const peer of peers) {
-            if (bench.inFull) execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', list, String(peer.pid)], { stdio: 'ignore' })
+            execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', list, String(peer.pid)], { stdio: 'ignore' })
             const { rate, cpu, busiest } = await flood(probe, peer, { ...load, topic: `cores-${load.id}-${id}-${round}`, bytes })
             const costs = `${cpu.toFixed(2)} CPU-s/GB, ${busiest.toFixed(2)} of them in one thread`
             bench.say(`${load.recordBytes} B, cores ${list}, round ${round}, ${peer.name}: ${rate.toFixed(0)} MB/s, ${costs}`)

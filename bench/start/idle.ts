@@ -1,5 +1,4 @@
 // Memory and CPU of an idle broker, and of an idle cluster of three, without topics.
-// For the manual, one round measures only the memory, half a minute after the start.
 import type { Bench } from '../bench.ts'
 import { cpuSecondsOfAll, pause, residentMegabytesOfAll } from '../peers.ts'
 
@@ -17,8 +16,8 @@ export function benchClusterIdle(bench: Bench): Promise<void> {
 }
 
 async function idle(bench: Bench, cell: string, nodeCount: number): Promise<void> {
-  const [settleMs, watchMs] = bench.quick ? [0, 3000] : [bench.inFull ? SETTLE_MS : 0, WATCH_MS]
-  for (let round = 0; round < bench.rounds(bench.inFull ? 2 : 1); round++) {
+  const [settleMs, watchMs] = bench.quick ? [0, 3000] : [SETTLE_MS, WATCH_MS]
+  for (let round = 0; round < bench.rounds(1); round++) {
     await bench.withPeers({ nodeCount, withFastest: true }, async peers => {
       await pause(settleMs)
       const before = peers.map(cpuSecondsOfAll)

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { aheadOf, amount, MANUAL_IDS, MANUAL_ROWS, manualFigures } from '../../bench/manual.ts'
+import { PAGE_IDS } from '../../bench/page.ts'
 import { report } from '../../bench/report.ts'
 import { Results, tableOfBuilds } from '../../bench/results.ts'
 import { rowOf } from '../../bench/rows.ts'
@@ -22,11 +23,12 @@ test('the pages show the saved figures (npm run bench -- --report-only writes th
 
 test('the manual has at most 14 rows, and each is a row of a benchmark', () => {
   expect(MANUAL_ROWS.length).toBeLessThanOrEqual(14)
-  for (const id of MANUAL_IDS) expect(rowOf(id).id).toBe(id)
+  for (const id of [...MANUAL_IDS, ...PAGE_IDS]) expect(rowOf(id).id).toBe(id)
 })
 
 test.each([
   ['start.time', [200], [4000], 'Ottla, 20×'],
+  ['hung-leader.java', [2000], [60_000], 'Ottla, over 30×'],
   ['start.time', [300], [200], 'Kafka, 1.5×'],
   ['consume.rate', [300], [200], 'Ottla, 1.5×'],
   ['consume.rate', [200], [300], 'Kafka, 1.5×'],
