@@ -136,7 +136,7 @@ export class NodeArchive implements BrokerArchive, NodeView {
     const logs = await archivedLogsOf(this.#env.clock, this.store, epoch => this.isOwnEpoch(epoch))
     return {
       ...logs,
-      keepAsItIs: cause =>
+      makeReadOnly: cause =>
         this.#memory.change({ refusal: { epoch: writerEpoch.epoch, writerId: writerEpoch.writerId, cause: `${address} ${cause}` } }),
     }
   }

@@ -8,7 +8,7 @@ import type { RequestContext } from './handler.ts'
 type Permissions = Pick<RequestContext, 'may' | 'maySilently'>
 
 /** The value of `authorizedOperations` when the client did not request that field. */
-export const NOT_ASKED = -2147483648
+export const OPERATIONS_OMITTED = -2147483648
 
 /** The bit field `authorizedOperations`: 1 << code for every operation that the client may carry out on the resource. */
 export function authorizedOperations(context: Permissions, type: ResourceType, name?: string): number {
@@ -19,8 +19,8 @@ export function authorizedOperations(context: Permissions, type: ResourceType, n
 }
 
 /** The bit field `authorizedOperations` for the cluster resource. It is 0 if the client lacks DESCRIBE on the cluster. */
-export function authorizedClusterOperations(context: Permissions, isAsked: boolean): number {
-  if (!isAsked) return NOT_ASKED
+export function authorizedClusterOperations(context: Permissions, isRequested: boolean): number {
+  if (!isRequested) return OPERATIONS_OMITTED
   return context.maySilently('DESCRIBE', 'CLUSTER') ? authorizedOperations(context, 'CLUSTER') : 0
 }
 
@@ -79,8 +79,8 @@ export function refusalOfConfigs(
 }
 
 /** Splits config resources into those that the client may alter, and error responses for the rest. */
-export function sortOutResources<R extends ConfigResource>(context: Permissions, resources: readonly R[]) {
-  return sortOut(resources, resource => {
+export function splitRefusedResources<R extends ConfigResource>(context: Permissions, resources: readonly R[]) {
+  return splitRefused(resources, resource => {
     const refusal = refusalOfConfigs(context, 'ALTER_CONFIGS', resource)
     const { resourceType, resourceName } = resource
     return refusal && { ...refusal, resourceType, resourceName }
@@ -93,7 +93,7 @@ export function sortOutResources<R extends ConfigResource>(context: Permissions,
  * reject: a later filter may remove the other occurrence, and the denied part would then be valid.
  * @param refusalOf  returns the error response for a part, or undefined if the part is allowed
  */
-export function sortOut<T, R>(parts: readonly T[], refusalOf: (part: T) => R | undefined): { allowed: T[]; refused: R[] } {
+export function splitRefused<T, R>(parts: readonly T[], refusalOf: (part: T) => R | undefined): { allowed: T[]; refused: R[] } {
   const allowed: T[] = []
   const refused: R[] = []
   for (const part of parts) {
@@ -121,8 +121,8 @@ export function describeEach<G extends DescribedGroup>(request: DescribeRequest,
   return {
     groups: request.groupIds.map(groupId => {
       const group = describe(groupId)
-      const isAsked = request.includeAuthorizedOperations && (group.errorCode ?? NONE) === NONE
-      return { ...group, authorizedOperations: isAsked ? authorizedOperations(context, 'GROUP', groupId) : NOT_ASKED }
+      const isRequested = request.includeAuthorizedOperations && (group.errorCode ?? NONE) === NONE
+      return { ...group, authorizedOperations: isRequested ? authorizedOperations(context, 'GROUP', groupId) : OPERATIONS_OMITTED }
     }),
   }
 }
@@ -131,9 +131,9 @@ export function describeEach<G extends DescribedGroup>(request: DescribeRequest,
 export function unlessHidden<G extends DescribedGroup>(group: G, topicNames: readonly string[], context: Permissions) {
   if ([...new Set(topicNames)].every(name => context.may('DESCRIBE', 'TOPIC', name))) return group
   const message = 'The group has described topic(s) that the client is not authorized to describe.'
-  return undescribed(group.groupId, TOPIC_AUTHORIZATION_FAILED, message)
+  return groupWithError(group.groupId, TOPIC_AUTHORIZATION_FAILED, message)
 }
 
-export function undescribed(groupId: string, errorCode: number, message: string | null = null) {
+export function groupWithError(groupId: string, errorCode: number, message: string | null = null) {
   return { errorCode, errorMessage: message, groupId, groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
 }

@@ -15,9 +15,9 @@ import type { Replicas } from '../replication/replicas.ts'
 import type { MessageName, RequestTo, ResponseTo } from './between-brokers/messages.ts'
 import type { Departures } from './departures/departures.ts'
 import type { Grants } from './disk-budget/grants.ts'
-import type { AnswerMemory } from './fetch/answer-memory.ts'
 import type { FetchSessions } from './fetch/fetch-sessions.ts'
-import type { Confirmations } from './leadership-proof.ts'
+import type { ResponseMemory } from './fetch/response-memory.ts'
+import type { MetadataConfirmations } from './leadership-proof.ts'
 import type { Certificates } from './maintenance/certificate-settings.ts'
 import type { TopicCreation } from './maintenance/topic-creation.ts'
 import type { ProducerIds } from './producer-ids.ts'
@@ -54,7 +54,7 @@ export interface Broker {
   /** The share sessions. Undefined until the cluster is upgraded to a feature level with share groups. */
   readonly shares: ShareSessions | undefined
   readonly deadLetters: DeadLetters
-  readonly answerMemory: AnswerMemory
+  readonly responseMemory: ResponseMemory
   readonly readMemory: ReadMemory
   /** Undefined: this broker has no tiered storage. */
   readonly remote: RemoteStorage | undefined
@@ -62,7 +62,7 @@ export interface Broker {
   /** Tracks how many bytes this broker may append under the disk budgets (disk.budget) of itself and its followers. */
   readonly grants: Grants
   readonly departures: Departures
-  readonly confirmations: Confirmations
+  readonly confirmations: MetadataConfirmations
   readonly certificates: Certificates
   /** Path of the data directory, as it was configured. */
   readonly directory: string
@@ -77,9 +77,9 @@ export interface Broker {
    * Sends an inter-broker request (between-brokers/messages.ts). A request to this broker's own id is handled locally.
    * @returns undefined if no response arrived. The other broker may still have executed the request
    */
-  ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined>
+  request<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined>
   /** Resolves with the controller's response, once this broker has applied the resulting metadata records. */
-  agreed<T>(answer: Promise<OperationResult<T>>): Promise<T>
+  afterApplied<T>(result: Promise<OperationResult<T>>): Promise<T>
   /** Returns a broker's endpoint, even if it is fenced. Undefined if the broker is not registered or has no such listener. */
   endpointOf(brokerId: number, listenerName: string): BrokerEndpoint | undefined
   /** Returns the endpoints of these brokers, skipping brokers that do not have the listener. */
@@ -91,5 +91,5 @@ export interface Broker {
 /** The subset of `Broker` that also exists on a controller-only node. The handlers of its admin listener need nothing else. */
 export type AdminNode = Pick<
   Broker,
-  'env' | 'nodeId' | 'clusterId' | 'config' | 'startConfig' | 'image' | 'supportedFeatures' | 'controller' | 'certificates' | 'agreed'
+  'env' | 'nodeId' | 'clusterId' | 'config' | 'startConfig' | 'image' | 'supportedFeatures' | 'controller' | 'certificates' | 'afterApplied'
 >

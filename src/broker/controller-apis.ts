@@ -25,7 +25,7 @@ import { type AdminHandler, adminHandler } from './handler.ts'
 export function controllerHandlers(find: FindControllers): readonly AdminHandler[] {
   const handlers: readonly AdminHandler[] = [
     adminHandler(ApiVersions, {
-      answer: (node, request, context) => describeApis(node, request, context, advertised),
+      handle: (node, request, context) => describeApis(node, request, context, advertised),
       failed: (_request, { errorCode }) => ({ errorCode, apiKeys: [] }),
     }),
     describeControllers(find),

@@ -17,7 +17,7 @@ import { decodeRequestHeader, encodeResponse, encodeResponseInSteps, type Reques
 import type { Api, Fields, Layout, ResponseOf } from '../protocol/schema.ts'
 import { type AclOperation, type Authorizer, CLUSTER_NAME, type ResourceType } from '../security/authorizer.ts'
 import { RefusalLog } from '../security/refusal-log.ts'
-import { isLoggedIn, type Login, type LoginAnswer, readsRaw, step } from '../security/sasl/login.ts'
+import { isLoggedIn, type Login, type LoginResult, readsRaw, step } from '../security/sasl/login.ts'
 import { AssertionError } from '../util/assert.ts'
 import type { BufferRef, Releasable } from '../util/buffer-pool.ts'
 import { ADVERTISED, type AdvertisedApi, WITH_UNSTABLE } from './advertised.ts'
@@ -33,10 +33,10 @@ import {
   NO_RESPONSE,
   type RequestContext,
 } from './handler.ts'
-import { Allowance } from './limits/allowance.ts'
-import { answerRawToken, type Logins, loginContextOf } from './logins.ts'
+import { RequestQuota } from './limits/request-quota.ts'
+import { handleRawToken, type Logins, loginContextOf } from './logins.ts'
 import { type ClientSession, sessionOf } from './session.ts'
-import { Slices } from './slices.ts'
+import { TimeSlices } from './time-slices.ts'
 
 const PRODUCE = 0
 const METADATA = 3
@@ -159,24 +159,23 @@ export class Dispatcher {
       const { frame } = request
       const session = sessionOf(request.connection, this.#logins)
       if (session.login !== undefined && !this.#mayServe(request, session, session.login)) return
-      const addressed = readAddress(frame, this.#served)
-      if (addressed === 'unknown version of ApiVersions') {
+      const routed = route(frame, this.#served)
+      if (routed === 'unknown version of ApiVersions') {
         request.respond(encodeResponse(ApiVersions, 0, frame.readInt32BE(4), unsupportedApiVersions()))
         return
       }
-      const { handler, header } = addressed
+      const { handler, header } = routed
       const context = new Context(this.#broker.env.clock, this.#access, request, header)
       // Quotas do not apply before authentication. All such clients are User:ANONYMOUS, so one could use up the quota and delay the logins
       // of all others.
       const awaitsLogin = session.login !== undefined && session.login.session === undefined
-      if (this.#quotas?.isEmpty === false && !awaitsLogin)
-        context.allowance = this.#allowance(this.#quotas, context, header.apiKey, frame.length)
+      if (this.#quotas?.isEmpty === false && !awaitsLogin) context.quota = this.#quota(this.#quotas, context, header.apiKey, frame.length)
       const codec = handler.api.req(header.apiVersion)
       if (isHeavy(frame)) {
         const maxBytes = header.apiKey === OFFSET_COMMIT ? MAX_COMMIT_BYTES : MAX_REQUEST_BYTES
         const steps = codec.decodeInSteps(frame, header.bodyStart, frame.length, maxBytes)
         context.slices.run(steps, STEP_ELEMENTS).then(
-          body => this.#serve({ request, ...addressed, context, body: body as never }),
+          body => this.#serve({ request, ...routed, context, body: body as never }),
           error => this.#unreadable(error, request),
         )
         return
@@ -195,28 +194,28 @@ export class Dispatcher {
     const { env } = this.#broker
     if (isLoggedIn(login, env.clock.now())) return true
     if (readsRaw(login)) {
-      answerRawToken(this.#broker, session, request).catch(error => this.#stop(error, request))
+      handleRawToken(this.#broker, session, request).catch(error => this.#stop(error, request))
       return false
     }
     const apiKey = request.frame.length < 2 ? -1 : request.frame.readInt16BE(0)
-    const answer = step(login, { type: 'request', apiKey }, loginContextOf(env))
-    if (answer.type === 'serve') return true
-    if (answer.type === 'refuse') this.#refuse(request, answer)
-    else request.close('reason' in answer ? answer.reason : answer.type, login.session === undefined ? HOW_TO_LOG_IN : undefined)
+    const result = step(login, { type: 'request', apiKey }, loginContextOf(env))
+    if (result.type === 'serve') return true
+    if (result.type === 'refuse') this.#refuse(request, result)
+    else request.close('reason' in result ? result.reason : result.type, login.session === undefined ? HOW_TO_LOG_IN : undefined)
     return false
   }
 
   /** Sends an error response for the request's API, and then closes the connection. */
-  #refuse(request: IncomingRequest, { errorCode, message: errorMessage }: Omit<Extract<LoginAnswer, { type: 'refuse' }>, 'type'>): void {
+  #refuse(request: IncomingRequest, { errorCode, message: errorMessage }: Omit<Extract<LoginResult, { type: 'refuse' }>, 'type'>): void {
     const { frame } = request
-    const addressed = readAddress(frame, this.#served)
-    if (addressed === 'unknown version of ApiVersions') {
+    const routed = route(frame, this.#served)
+    if (routed === 'unknown version of ApiVersions') {
       request.close(errorMessage)
       return
     }
-    const { handler, header } = addressed
+    const { handler, header } = routed
     const context = new Context(this.#broker.env.clock, this.#access, request, header)
-    context.endsBecause = errorMessage
+    context.closeReason = errorMessage
     const body = handler.api.req(header.apiVersion).decodePrefix(frame, header.bodyStart, frame.length, MAX_REQUEST_BYTES) as never
     const work = { request, handler, header, context, body }
     this.#send(work, handler.failed(body, { errorCode, errorMessage }, context))
@@ -232,75 +231,75 @@ export class Dispatcher {
     request.close(error.message, error.advice)
   }
 
-  #serve(work: Work): void {
+  #serve(work: PendingRequest): void {
     const { request, header } = work
     if (header.apiKey !== PRODUCE) request.releaseFrame()
     if (!this.#served[header.apiKey]!.holdsBytes) request.bufferRef?.release()
-    let answer: HandlerResult<Api> | Promise<HandlerResult<Api>>
-    const { allowance } = work.context
-    const startedAt = allowance === undefined ? 0 : this.#broker.env.clock.now()
+    let result: HandlerResult<Api> | Promise<HandlerResult<Api>>
+    const { quota } = work.context
+    const startedAt = quota === undefined ? 0 : this.#broker.env.clock.now()
     try {
-      answer =
+      result =
         this.#intercept === undefined
-          ? work.handler.answer(this.#broker, work.body, work.context)
+          ? work.handler.handle(this.#broker, work.body, work.context)
           : this.#intercept(work.handler, this.#broker, work.body, work.context)
     } catch (error) {
-      this.#answerFailure(work, error)
+      this.#sendFailure(work, error)
       return
     }
-    allowance?.worked(this.#broker.env.clock.now() - startedAt)
-    if (answer instanceof Promise) {
-      answer.then(
+    quota?.chargeTime(this.#broker.env.clock.now() - startedAt)
+    if (result instanceof Promise) {
+      result.then(
         settled => this.#send(work, settled),
-        error => this.#answerFailure(work, error),
+        error => this.#sendFailure(work, error),
       )
     } else {
-      this.#send(work, answer)
+      this.#send(work, result)
     }
   }
 
-  #allowance(quotas: ClientQuotas, { session, clientId }: Context, apiKey: number, requestBytes: number): Allowance {
-    const allowance = new Allowance(this.#broker.env.clock, quotas, { user: session.principal.name, clientId })
-    if (apiKey === PRODUCE) allowance.charge('producer_byte_rate', requestBytes)
-    return allowance
+  #quota(quotas: ClientQuotas, { session, clientId }: Context, apiKey: number, requestBytes: number): RequestQuota {
+    const quota = new RequestQuota(this.#broker.env.clock, quotas, { user: session.principal.name, clientId })
+    if (apiKey === PRODUCE) quota.charge('producer_byte_rate', requestBytes)
+    return quota
   }
 
-  #send(work: Work, given: HandlerResult<Api>): void {
-    const answer = withThrottleTime(work, given)
-    if (work.context.wasLong && answer !== NO_RESPONSE && !(answer instanceof CloseConnection)) {
+  #send(work: PendingRequest, given: HandlerResult<Api>): void {
+    const result = withThrottleTime(work, given)
+    if (work.context.wasLong && result !== NO_RESPONSE && !(result instanceof CloseConnection)) {
       const { handler, header } = work
-      const steps = encodeResponseInSteps(handler.api, header.apiVersion, header.correlationId, answer as never)
+      const steps = encodeResponseInSteps(handler.api, header.apiVersion, header.correlationId, result as never)
       work.context.slices.run(steps, STEP_ELEMENTS).then(
         outcome => this.#settle(work, outcome),
-        error => this.#answerFailure(work, error),
+        error => this.#sendFailure(work, error),
       )
       return
     }
     let outcome: Outcome
     try {
-      outcome = encodeAnswer(work, answer)
+      outcome = encodeResult(work, result)
     } catch (error) {
-      this.#answerFailure(work, error)
+      this.#sendFailure(work, error)
       return
     }
     this.#settle(work, outcome)
   }
 
-  #settle(work: Work, outcome: Outcome): void {
-    if (work.handler.keepsNothing) work.request.bufferRef?.release()
+  #settle(work: PendingRequest, outcome: Outcome): void {
+    if (work.handler.releasesRequestBuffer) work.request.bufferRef?.release()
     settle(work.request, outcome, work.context.responseBuffers)
     const throttleMs = throttleMsOf(work.context)
     if (throttleMs > 0) work.request.connection.throttle(throttleMs)
-    if (work.context.endsBecause !== undefined) work.request.connection.drain(work.context.endsBecause)
+    if (work.context.closeReason !== undefined) work.request.connection.drain(work.context.closeReason)
   }
 
-  #answerFailure(work: Work, error: unknown): void {
+  #sendFailure(work: PendingRequest, error: unknown): void {
     let outcome: Outcome
     try {
       outcome =
         error instanceof ProtocolError
           ? new CloseConnection(error.message)
-          : encodeAnswer(work, work.handler.failed(work.body, this.#verdictOn(error, work.handler), work.context))
+          : encodeResult(work, work.handler.failed(work.body, this.#errorFor(error, work.handler), work.context))
     } catch (second) {
       this.#stop(second, work.request)
       return
@@ -309,7 +308,7 @@ export class Dispatcher {
     if (error instanceof AssertionError) this.#fail(error)
   }
 
-  #verdictOn(error: unknown, handler: Handler): { errorCode: number; errorMessage: string } {
+  #errorFor(error: unknown, handler: Handler): { errorCode: number; errorMessage: string } {
     if (error instanceof KafkaError) return { errorCode: error.code, errorMessage: error.message }
     const cause = error instanceof Error ? (error.stack ?? error.message) : String(error)
     this.#broker.env.logger.log('error', 'request failed', { api: handler.api.name, cause })
@@ -325,7 +324,7 @@ export class Dispatcher {
 }
 
 /** A decoded request that has not got its response yet. */
-interface Work {
+interface PendingRequest {
   readonly request: IncomingRequest
   readonly handler: Handler
   readonly header: RequestHeader
@@ -346,13 +345,13 @@ class Context implements RequestContext {
   readonly session: ClientSession
   readonly bufferRef: BufferRef | undefined
   responseBuffers: readonly Releasable[] | undefined
-  allowance: Allowance | undefined
+  quota: RequestQuota | undefined
   throttleMs = 0
-  endsBecause: string | undefined
+  closeReason: string | undefined
   readonly #clock: Clock
   readonly #access: Access | undefined
   readonly #apiKey: number
-  #slices: Slices | undefined
+  #slices: TimeSlices | undefined
 
   constructor(
     clock: Clock,
@@ -386,8 +385,8 @@ class Context implements RequestContext {
   }
 
   /** Created lazily, because most requests are too short to need time slices. */
-  get slices(): Slices {
-    this.#slices ??= new Slices(this.#clock, this.connection)
+  get slices(): TimeSlices {
+    this.#slices ??= new TimeSlices(this.#clock, this.connection)
     return this.#slices
   }
 
@@ -399,7 +398,7 @@ class Context implements RequestContext {
 const apiOf = (key: number): Api | undefined => STABLE_APIS[key]?.handler.api
 
 /** @throws ProtocolError when the header is damaged, or the API or version is not served */
-function readAddress(frame: Buffer, apis: ServedApis): Pick<Work, 'handler' | 'header'> | 'unknown version of ApiVersions' {
+function route(frame: Buffer, apis: ServedApis): Pick<PendingRequest, 'handler' | 'header'> | 'unknown version of ApiVersions' {
   const header = decodeRequestHeader(frame, apiOf)
   const api = apis[header.apiKey]
   if (api === undefined) {
@@ -419,15 +418,15 @@ function readAddress(frame: Buffer, apis: ServedApis): Pick<Work, 'handler' | 'h
 }
 
 /** Sets `throttleTimeMs` in the response. For Fetch, it first charges the returned bytes to the client's quota. */
-function withThrottleTime({ handler, context }: Work, answer: HandlerResult<Api>): HandlerResult<Api> {
-  if (answer === NO_RESPONSE || answer instanceof CloseConnection) return answer
-  if (handler.api === Fetch) context.allowance?.charge('consumer_byte_rate', recordBytes(answer as ResponseOf<typeof Fetch>))
+function withThrottleTime({ handler, context }: PendingRequest, result: HandlerResult<Api>): HandlerResult<Api> {
+  if (result === NO_RESPONSE || result instanceof CloseConnection) return result
+  if (handler.api === Fetch) context.quota?.charge('consumer_byte_rate', recordBytes(result as ResponseOf<typeof Fetch>))
   const throttleMs = throttleMsOf(context)
-  return throttleMs === 0 || !('throttleTimeMs' in handler.api.response) ? answer : { ...answer, throttleTimeMs: throttleMs }
+  return throttleMs === 0 || !('throttleTimeMs' in handler.api.response) ? result : { ...result, throttleTimeMs: throttleMs }
 }
 
-function throttleMsOf({ allowance, throttleMs }: Context): number {
-  return Math.max(allowance?.throttleMs ?? 0, throttleMs)
+function throttleMsOf({ quota, throttleMs }: Context): number {
+  return Math.max(quota?.throttleMs ?? 0, throttleMs)
 }
 
 function recordBytes({ responses }: ResponseOf<typeof Fetch>): number {
@@ -440,9 +439,9 @@ function recordBytes({ responses }: ResponseOf<typeof Fetch>): number {
 
 type Outcome = Uint8Array[] | typeof NO_RESPONSE | CloseConnection
 
-function encodeAnswer({ handler, header }: Work, answer: HandlerResult<Api>): Outcome {
-  if (answer === NO_RESPONSE || answer instanceof CloseConnection) return answer
-  return encodeResponse(handler.api, header.apiVersion, header.correlationId, answer as never)
+function encodeResult({ handler, header }: PendingRequest, result: HandlerResult<Api>): Outcome {
+  if (result === NO_RESPONSE || result instanceof CloseConnection) return result
+  return encodeResponse(handler.api, header.apiVersion, header.correlationId, result as never)
 }
 
 /** @param bufferRefs  the pooled buffers that the response points into; released after it is sent */

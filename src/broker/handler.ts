@@ -6,9 +6,9 @@ import type { Api, RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { AclOperation, ResourceType } from '../security/authorizer.ts'
 import type { BufferRef, Releasable } from '../util/buffer-pool.ts'
 import type { AdminNode, Broker } from './broker.ts'
-import type { Allowance } from './limits/allowance.ts'
+import type { RequestQuota } from './limits/request-quota.ts'
 import type { ClientSession } from './session.ts'
-import type { Slices } from './slices.ts'
+import type { TimeSlices } from './time-slices.ts'
 
 /** A handler returns this when the client expects no response (Produce with acks=0). */
 export const NO_RESPONSE = Symbol('no response')
@@ -32,17 +32,17 @@ export interface RequestContext {
   readonly connection: ServerConnection
   readonly session: ClientSession
   /** Lets a handler yield to other requests while it loops over a long list. Do not yield inside work that must be atomic. */
-  readonly slices: Slices
-  /** Reference to the request buffer. Call `retain()` to keep bytes after the response (see `keepsNothing`). */
+  readonly slices: TimeSlices
+  /** Reference to the request buffer. Call `retain()` to keep bytes after the response (see `releasesRequestBuffer`). */
   readonly bufferRef: BufferRef | undefined
   /** Charges this request to the client's quotas. Undefined if the cluster has no quotas. */
-  readonly allowance?: Allowance | undefined
+  readonly quota?: RequestQuota | undefined
   /** Set by an interceptor: the client is throttled for at least this long after the response, in milliseconds. */
   throttleMs?: number
   /** Set by the handler: the pooled buffers that its response points into. They are released once the response is written. */
   responseBuffers?: readonly Releasable[] | undefined
   /** If the handler sets this, the connection is closed after the response, with this reason. */
-  endsBecause?: string | undefined
+  closeReason?: string | undefined
   /**
    * Whether the ACLs allow the client this operation on a resource. A denial is logged. Always true without an authorizer.
    * @param name  the resource name; omit it for the cluster
@@ -56,9 +56,9 @@ export interface RequestContext {
 
 export interface Handler<A extends Api = Api, Parts = Broker> {
   readonly api: A
-  readonly answer: (broker: Parts, request: RequestOf<A>, context: RequestContext) => HandlerResult<A> | Promise<HandlerResult<A>>
+  readonly handle: (broker: Parts, request: RequestOf<A>, context: RequestContext) => HandlerResult<A> | Promise<HandlerResult<A>>
   /** If true, the dispatcher releases the request buffer with the response. Code that needs the bytes longer must call `retain()`. */
-  readonly keepsNothing?: true
+  readonly releasesRequestBuffer?: true
   /** Builds the error response for a request that failed as a whole. */
   failed(
     request: RequestOf<A>,

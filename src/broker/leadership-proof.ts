@@ -46,7 +46,7 @@ export function canBeReplaced({ leader }: LocalReplica): boolean {
  * Confirms with the controller that this broker's metadata is up to date. Only one such request is in flight at a time. Callers that arrive
  * in the meantime share the next request.
  */
-export class Confirmations {
+export class MetadataConfirmations {
   readonly #broker: Broker
   #last: Promise<unknown> = Promise.resolve()
   #next: Promise<boolean> | undefined
@@ -59,15 +59,15 @@ export class Confirmations {
   next(): Promise<boolean> {
     this.#last = this.#next ??= this.#last.then(() => {
       this.#next = undefined
-      return this.#ask()
+      return this.#confirm()
     })
     return this.#next
   }
 
-  async #ask(): Promise<boolean> {
+  async #confirm(): Promise<boolean> {
     const { env, controller } = this.#broker
     let isConfirmed = false
-    const asked = this.#broker.agreed(controller.confirmMetadata({ timeoutMs: WAIT_MS })).then(
+    const confirmation = this.#broker.afterApplied(controller.confirmMetadata({ timeoutMs: WAIT_MS })).then(
       () => (isConfirmed = true),
       (error: unknown) => {
         // A controller of an older release does not support this request. In that case, rely on the leadership lease alone.
@@ -75,7 +75,7 @@ export class Confirmations {
         else if (!this.#broker.closing) throw error
       },
     )
-    await within(env.clock, WAIT_MS, asked)
+    await within(env.clock, WAIT_MS, confirmation)
     return isConfirmed
   }
 }

@@ -5,7 +5,7 @@ import { type Env, sleep } from '../env/env.ts'
 import { keyOfCredential, type MetadataImage } from '../metadata/image/image.ts'
 import type { IncomingRequest, ServerConnection } from '../net/kafka/server.ts'
 import { type AccountSources, accountsOf, type Passwords } from '../security/sasl/accounts.ts'
-import { type LoginAnswer, type LoginContext, type LoginEvent, type LoginRules, step } from '../security/sasl/login.ts'
+import { type LoginContext, type LoginEvent, type LoginResult, type LoginRules, step } from '../security/sasl/login.ts'
 import { checkUnsecured } from '../security/sasl/oauthbearer.ts'
 import type { ClientSession } from './session.ts'
 
@@ -68,31 +68,31 @@ interface Client {
 }
 
 /** Runs one step of a SASL exchange. A failed login resolves only after a delay, to slow down password guessing. */
-export async function takeLoginStep({ env, config }: Broker, { session, connection }: Client, event: LoginEvent): Promise<LoginAnswer> {
+export async function takeLoginStep({ env, config }: Broker, { session, connection }: Client, event: LoginEvent): Promise<LoginResult> {
   const delayMs = config['connection.failed.authentication.delay.ms']
   const login = session.login!
-  let answer = step(login, event, loginContextOf(env))
-  if (answer.type === 'checkToken') {
-    const token = await login.rules.checkToken(answer.token)
-    answer = step(login, { type: 'checked', token }, loginContextOf(env))
+  let result = step(login, event, loginContextOf(env))
+  if (result.type === 'checkToken') {
+    const token = await login.rules.checkToken(result.token)
+    result = step(login, { type: 'checked', token }, loginContextOf(env))
   }
-  if (answer.type === 'loggedIn') {
-    session.principal = { type: 'User', name: answer.user }
+  if (result.type === 'loggedIn') {
+    session.principal = { type: 'User', name: result.user }
     connection.trust()
-  } else if (answer.type === 'refuse') {
-    connection.warn(`a login was refused: ${answer.message}`, 'check the mechanism, the user name and the password of the client')
+  } else if (result.type === 'refuse') {
+    connection.warn(`a login was refused: ${result.message}`, 'check the mechanism, the user name and the password of the client')
     await sleep(env.clock, delayMs)
   }
-  return answer
+  return result
 }
 
 /** Handles a raw SASL token, which has no Kafka request header (after SaslHandshake v0). A failed login just closes the connection. */
-export async function answerRawToken(broker: Broker, session: ClientSession, request: IncomingRequest): Promise<void> {
+export async function handleRawToken(broker: Broker, session: ClientSession, request: IncomingRequest): Promise<void> {
   const { connection, frame } = request
-  const answer = await takeLoginStep(broker, { session, connection }, { type: 'token', bytes: frame })
-  if (answer.type === 'loggedIn' || answer.type === 'challenge') {
+  const result = await takeLoginStep(broker, { session, connection }, { type: 'token', bytes: frame })
+  if (result.type === 'loggedIn' || result.type === 'challenge') {
     const length = Buffer.alloc(4)
-    length.writeInt32BE(answer.bytes.length)
-    request.respond([length, answer.bytes])
-  } else request.close('message' in answer ? answer.message : 'the login was refused')
+    length.writeInt32BE(result.bytes.length)
+    request.respond([length, result.bytes])
+  } else request.close('message' in result ? result.message : 'the login was refused')
 }

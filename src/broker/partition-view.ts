@@ -46,14 +46,14 @@ export function isLedElsewhere({ replicas }: Broker, topic: TopicImage | undefin
  * Closes the connection after this response if this broker's metadata may be stale, so that the client tries another broker. Clients prefer
  * an open connection, and would otherwise keep getting the same wrong leaders from here.
  */
-export function sendOnIfOutdated({ replicas, config }: Broker, context: RequestContext): void {
+export function disconnectIfStale({ replicas, config }: Broker, context: RequestContext): void {
   const { software, refusedBatches } = context.session
   // Our own client tries other brokers by itself.
   if (software?.name === CLIENT_SOFTWARE.clientSoftwareName) return
   // A long-expired lease disconnects only producers whose batches were refused. If the controller is down, the leases of all brokers
   // expire, so consumers and tools would gain nothing by switching brokers.
   const isCutOff = refusedBatches !== undefined && config['broker.demotion.enable'] && replicas.all()[0]?.isLeaseLongOver === true
-  if (replicas.isOutdated || isCutOff) context.endsBecause = 'the metadata of this broker are out of date'
+  if (replicas.isOutdated || isCutOff) context.closeReason = 'the metadata of this broker are out of date'
 }
 
 const NOBODY: readonly number[] = []

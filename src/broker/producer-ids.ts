@@ -16,7 +16,7 @@ export class ProducerIds {
   #left = 0
   #prefetchBelow = 0
   #following: ProducerIdBlock | undefined
-  #asking: Promise<void> | undefined
+  #pendingRequest: Promise<void> | undefined
 
   constructor(allocate: () => Promise<ProducerIdBlock>) {
     this.#allocate = allocate
@@ -25,19 +25,19 @@ export class ProducerIds {
   /** @throws KafkaError the error with which the controller refused a block */
   async next(): Promise<number> {
     while (this.#left === 0) {
-      if (this.#following === undefined) await this.#ask()
+      if (this.#following === undefined) await this.#requestBlock()
       this.#takeFollowing()
     }
     this.#left--
-    if (this.#left < this.#prefetchBelow && this.#following === undefined) this.#ask().catch(() => undefined) // The next caller tries again and gets the error.
+    if (this.#left < this.#prefetchBelow && this.#following === undefined) this.#requestBlock().catch(() => undefined) // The next caller tries again and gets the error.
     return this.#nextId++
   }
 
-  #ask(): Promise<void> {
-    this.#asking ??= this.#allocate()
+  #requestBlock(): Promise<void> {
+    this.#pendingRequest ??= this.#allocate()
       .then(block => void (this.#following = block))
-      .finally(() => void (this.#asking = undefined))
-    return this.#asking
+      .finally(() => void (this.#pendingRequest = undefined))
+    return this.#pendingRequest
   }
 
   #takeFollowing(): void {

@@ -47,14 +47,14 @@ export interface BatchPlace {
 type Session = Pick<ClientSession, 'refusedBatches'>
 
 /** Maximum number of refusals that one connection remembers. Beyond it, the oldest is dropped. */
-const MOST_REFUSALS = 1000
+const MAX_REFUSALS = 1000
 /** Longest topic name. Longer ones are ignored, because no such topic can exist. */
-const LONGEST_TOPIC = 249
+const MAX_TOPIC_LENGTH = 249
 /**
  * Clients have at most five batches per partition in flight. If more than this many batches arrive after a gap, the producer is not going
  * to resend the missing batch, and the gap is treated as a real sequence error.
  */
-const MOST_LATER = 10
+const MAX_LATER_BATCHES = 10
 /** Sequences wrap to 0 after 2^31-1. A sequence counts as later than another if it is ahead by less than half of that range. */
 const SEQUENCE_MASK = 0x7fffffff
 const HALF_OF_SEQUENCES = 0x40000000
@@ -64,24 +64,24 @@ const HALF_OF_SEQUENCES = 0x40000000
  * follows another refused batch.
  */
 export function noteRefusal(session: Session, o: BatchPlace & { readonly errorCode: number }): void {
-  if (o.topic.length <= LONGEST_TOPIC && batch.producerId(o.b, 0) >= 0) note(session, o, o.errorCode)
+  if (o.topic.length <= MAX_TOPIC_LENGTH && batch.producerId(o.b, 0) >= 0) note(session, o, o.errorCode)
 }
 
 /** Call it when a batch is in the log. Forgets the refusals up to that batch, since the producer will not resend those batches. */
 export function noteStored(session: Session, o: BatchPlace): void {
-  const refused = noteOf(session, o)
-  if (refused !== undefined && distance(refused.firstSequence, batch.baseSequence(o.b, 0)) >= 0) pass(session, o, refused)
+  const refused = refusalsOf(session, o)
+  if (refused !== undefined && distance(refused.firstSequence, batch.baseSequence(o.b, 0)) >= 0) advancePast(session, o, refused)
 }
 
 /** Call it for every batch before it is appended. @returns the batches that the producer must send before this one */
 export function refusedBefore(session: Session, o: BatchPlace): RefusedBatches | undefined {
-  const refused = noteOf(session, o)
+  const refused = refusalsOf(session, o)
   if (refused === undefined) return undefined
   const sequence = batch.baseSequence(o.b, 0)
   const ahead = distance(refused.firstSequence, sequence)
   // The producer has resent the missing batch, so expect the batch after it next.
-  if (ahead === 0) pass(session, o, refused)
-  if (ahead <= 0 || ++refused.laterCount > MOST_LATER) return undefined
+  if (ahead === 0) advancePast(session, o, refused)
+  if (ahead <= 0 || ++refused.laterCount > MAX_LATER_BATCHES) return undefined
   if (distance(refused.lastSequence, sequence) > 0) refused.lastSequence = sequence
   return refused
 }
@@ -100,12 +100,13 @@ export function refusedAsFirst(
 ): RefusedBatches | undefined {
   const { leaderEpoch } = o
   const sequence = batch.baseSequence(o.b, 0)
-  const earlier = noteOf(session, o)
+  const earlier = refusalsOf(session, o)
   const isAgain = earlier?.heldBack?.leaderEpoch === leaderEpoch && earlier.heldBack.sequence === sequence
   let refused = refusedBefore(session, o)
   if (refused === undefined && !isAgain) {
     // The producer is not resending the missing batch. Keep refusing for a while, so that it restarts at the oldest held-back batch.
-    if (earlier !== undefined && earlier.laterCount > MOST_LATER) refused = earlier.laterCount <= 2 * MOST_LATER ? earlier : undefined
+    if (earlier !== undefined && earlier.laterCount > MAX_LATER_BATCHES)
+      refused = earlier.laterCount <= 2 * MAX_LATER_BATCHES ? earlier : undefined
     else if (o.isTakenOver && sequence !== 0) refused = note(session, o, NOT_LEADER_OR_FOLLOWER)
   }
   if (refused === undefined) return undefined
@@ -140,7 +141,7 @@ export function refusedElsewhere(
   if (!isNewHere) return undefined
   const missingSequence = last !== undefined && producer.epoch === batch.producerEpoch(o.b, 0) ? (last.lastSequence + 1) & SEQUENCE_MASK : 0
   // This gap is already tracked, and `refusedBefore` has given up waiting for the missing batch.
-  if (noteOf(session, o)?.firstSequence === missingSequence) return undefined
+  if (refusalsOf(session, o)?.firstSequence === missingSequence) return undefined
   const refused = note(session, o, NOT_LEADER_OR_FOLLOWER)
   refused.firstSequence = missingSequence
   refused.laterCount = 1
@@ -150,7 +151,7 @@ export function refusedElsewhere(
 function note(session: Session, o: BatchPlace, errorCode: number): RefusedBatches {
   const sequence = batch.baseSequence(o.b, 0)
   const producerEpoch = batch.producerEpoch(o.b, 0)
-  const refused = noteOf(session, o) ?? { producerEpoch, firstSequence: sequence, lastSequence: sequence, errorCode, laterCount: 0 }
+  const refused = refusalsOf(session, o) ?? { producerEpoch, firstSequence: sequence, lastSequence: sequence, errorCode, laterCount: 0 }
   refused.errorCode = errorCode
   refused.laterCount = 0
   if (distance(refused.firstSequence, sequence) < 0) refused.firstSequence = sequence
@@ -159,12 +160,12 @@ function note(session: Session, o: BatchPlace, errorCode: number): RefusedBatche
   const key = keyOf(o)
   refusals.delete(key)
   refusals.set(key, refused)
-  if (refusals.size > MOST_REFUSALS) refusals.delete(refusals.keys().next().value!)
+  if (refusals.size > MAX_REFUSALS) refusals.delete(refusals.keys().next().value!)
   return refused
 }
 
 /** Returns the refusals for this batch's producer and epoch. An entry of an older epoch is dropped, since sequences restart per epoch. */
-function noteOf({ refusedBatches: refusals }: Session, o: BatchPlace): RefusedBatches | undefined {
+function refusalsOf({ refusedBatches: refusals }: Session, o: BatchPlace): RefusedBatches | undefined {
   if (refusals === undefined || refusals.size === 0) return undefined
   const key = keyOf(o)
   const refused = refusals.get(key)
@@ -174,7 +175,7 @@ function noteOf({ refusedBatches: refusals }: Session, o: BatchPlace): RefusedBa
 }
 
 /** Advances the expected sequence past this batch, and drops the entry if no refused batch is left. */
-function pass(session: Session, o: BatchPlace, refused: RefusedBatches): void {
+function advancePast(session: Session, o: BatchPlace, refused: RefusedBatches): void {
   refused.firstSequence = (batch.lastSequence(o.b, 0) + 1) & SEQUENCE_MASK
   refused.laterCount = 0
   if (distance(refused.firstSequence, refused.lastSequence) < 0) session.refusedBatches!.delete(keyOf(o))

@@ -4,9 +4,9 @@
 import type { AdminNode, BrokerEndpoint } from '../broker/broker.ts'
 import { controllerHandlers } from '../broker/controller-apis.ts'
 import { Dispatcher, isHeavy } from '../broker/dispatch.ts'
-import { Gate } from '../broker/gate.ts'
 import { clientLimits } from '../broker/limits/client-limits.ts'
 import type { SignedTokens } from '../broker/logins.ts'
+import { StartupGate } from '../broker/startup-gate.ts'
 import { type Config, certificateUsers, type ListenerConfig } from '../config/config.ts'
 import { type Env, EnvError } from '../env/env.ts'
 import { memoryFor, TIME } from '../limits/budgets.ts'
@@ -42,7 +42,7 @@ export async function openAdminListener(env: Env, o: Options): Promise<void> {
   lifetime.owns('keys of the admin listener', async () => keys.close())
   await keys.begin(new Map())
   const logins = await openLogins(env, { ...o, listeners })
-  const gate = new Gate(env, request => dispatcher.receive(request))
+  const gate = new StartupGate(env, request => dispatcher.receive(request))
   const idleTimeoutMs = config['connections.max.idle.ms']
   const server = await Server.open(env, {
     listeners: [{ ...listener, tls: keys.of(listener), userOf: certificateUsers(config, listener) }],
@@ -87,7 +87,7 @@ function adminNode(env: Env, { config, member: { identity, publisher, controller
       prepare: async () => 'Only a broker can change the settings of its certificates. For an admin listener, replace the files.',
       settled: async () => {},
     },
-    async agreed(answer) {
+    async afterApplied(answer) {
       const { response, offset } = await answer
       await publisher.whenApplied(offset)
       return response

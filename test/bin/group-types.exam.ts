@@ -1,6 +1,6 @@
 // The group commands with each type of group, and after transactions. Needs `npm run build`, which `npm run exams` runs first.
 import { expect } from 'vitest'
-import { ask } from '../../src/broker/direct-requests.ts'
+import { requestDirectly } from '../../src/broker/direct-requests.ts'
 import { kafkaTest, type TestKafka } from '../../src/index/runners/vitest.ts'
 import { Kafka, type Transaction } from '../../src/index.ts'
 import { StreamsGroupHeartbeat } from '../../src/protocol/api/88-streams-group-heartbeat.ts'
@@ -83,7 +83,7 @@ test('a streams group is described, moved and deleted', SLOW, async ({ kafka }) 
   const beat = async (memberEpoch: number) => {
     const topology = memberEpoch === 0 ? topologyOf('0: lines') : null
     const request = { ...member, memberEpoch, topology, rebalanceTimeoutMs: 60_000, processId: 'p', instanceId: null, rackId: null }
-    expect(await ask(kafka.cluster.brokers[0]!, StreamsGroupHeartbeat, request as never)).toMatchObject({ errorCode: 0 })
+    expect(await requestDirectly(kafka.cluster.brokers[0]!, StreamsGroupHeartbeat, request as never)).toMatchObject({ errorCode: 0 })
   }
   await beat(0)
   const members = [{ memberId: 'a', partitions: [{ topic: 'lines', partition: 0 }] }]

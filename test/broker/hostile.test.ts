@@ -1,6 +1,6 @@
 // Well-formed requests that try to overload the node. Their cost has a limit, and other clients are served meanwhile.
 import { describe, expect, test } from 'vitest'
-import { AnswerMemory } from '../../src/broker/fetch/answer-memory.ts'
+import { ResponseMemory } from '../../src/broker/fetch/response-memory.ts'
 import { SeededRandom } from '../../src/env/virtual/random.ts'
 import { Produce } from '../../src/protocol/api/00-produce.ts'
 import { Fetch } from '../../src/protocol/api/01-fetch.ts'
@@ -189,20 +189,20 @@ describe('answers that clients do not read', () => {
       await fill(client)
       const sizes = async () => (await fetchFrom(client, 't', 0)).records!.length
       const all = await sizes()
-      const hog = scene.node.broker.answerMemory.budgetFor(Number.POSITIVE_INFINITY)
+      const hog = scene.node.broker.responseMemory.budgetFor(Number.POSITIVE_INFINITY)
       for (let i = 0; i < 6; i++) hog.reserve(4 * MIB)
-      expect(scene.node.broker.answerMemory.leftBytes).toBe(0)
+      expect(scene.node.broker.responseMemory.leftBytes).toBe(0)
       expect(await sizes()).toBe(all / 3)
       for (let i = 0; i < 3; i++) hog.reserve(4 * MIB)
       expect(await sizes()).toBe(0)
-      hog.giveBack()
+      hog.release()
       expect(await sizes()).toBe(all)
     })
   })
 
   test('count with the bytes that were read, and one fetch request may use half of the rest', () => {
     let unsentBytes = 0
-    const memory = new AnswerMemory(() => unsentBytes)
+    const memory = new ResponseMemory(() => unsentBytes)
     const whole = memory.leftBytes
     const budget = memory.budgetFor(Number.POSITIVE_INFINITY)
     expect(budget.leftBytes).toBe(whole / 2)
@@ -211,8 +211,8 @@ describe('answers that clients do not read', () => {
     expect(memory.budgetFor(Number.POSITIVE_INFINITY).leftBytes).toBe((whole - 4 * MIB) / 2)
     brought(1000)
     expect(whole - memory.leftBytes).toBe(1000)
-    budget.giveBack()
-    budget.giveBack()
+    budget.release()
+    budget.release()
     expect(memory.leftBytes).toBe(whole)
     unsentBytes = 2 * whole
     expect(memory.leftBytes).toBe(0)
@@ -220,21 +220,21 @@ describe('answers that clients do not read', () => {
   })
 
   test('reads of one request share the limit of its answer, which is whole again after a wait', () => {
-    const budget = new AnswerMemory(() => 0).budgetFor(1000)
+    const budget = new ResponseMemory(() => 0).budgetFor(1000)
     budget.reserve(1000)(600)
     expect(budget.leftBytes).toBe(400)
     budget.reserve(400)(700)
     expect(budget.leftBytes).toBe(0)
-    budget.giveBack()
+    budget.release()
     expect(budget.leftBytes).toBe(1000)
   })
 
   test('a read that ends after its fetch request releases no memory twice', () => {
-    const memory = new AnswerMemory(() => 0)
+    const memory = new ResponseMemory(() => 0)
     const whole = memory.leftBytes
     const budget = memory.budgetFor(Number.POSITIVE_INFINITY)
     const late = budget.reserve(4 * MIB)
-    budget.giveBack()
+    budget.release()
     const hog = memory.budgetFor(Number.POSITIVE_INFINITY)
     hog.reserve(4 * MIB)
     late(1000)
@@ -242,7 +242,7 @@ describe('answers that clients do not read', () => {
   })
 
   test('parked fetch requests watch a limited number of partitions', () => {
-    const memory = new AnswerMemory(() => 0)
+    const memory = new ResponseMemory(() => 0)
     expect(memory.watch(90_000)).toBe(true)
     expect(memory.watch(20_000)).toBe(false)
     expect(memory.watch(100)).toBe(true)

@@ -215,7 +215,7 @@ describe('before the login', () => {
           if (sessionOf(connection).principal.name === 'alice') reached.after++
           else reached.before.add(handler.api.name)
           const isLogin = handler.api === SaslHandshake || handler.api === SaslAuthenticate
-          return isLogin ? handler.answer(broker, request, context) : handler.failed(request, { errorCode: 1, errorMessage: '' }, context)
+          return isLogin ? handler.handle(broker, request, context) : handler.failed(request, { errorCode: 1, errorMessage: '' }, context)
         },
       })
       let isOpen = true

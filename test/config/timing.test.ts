@@ -1,6 +1,6 @@
 // The setting `timing`: its defaults, and on virtual time how long a cluster takes to replace a broker.
 import { expect, test } from 'vitest'
-import { ask } from '../../src/broker/direct-requests.ts'
+import { requestDirectly } from '../../src/broker/direct-requests.ts'
 import { parseConfig } from '../../src/config/config.ts'
 import { SimWorld } from '../../src/env/virtual/world.ts'
 import { SimulatedCluster } from '../../src/products/simulation/cluster/cluster.ts'
@@ -29,7 +29,7 @@ async function started(timing: string, { isController = false } = {}) {
   const others = cluster.nodes.filter(node => node !== victim)
   const assignments = [{ partitionIndex: 0, brokerIds: [victim, ...others].map(({ id }) => id) }]
   const topics = [{ name: 'orders', numPartitions: -1, replicationFactor: -1, assignments, configs: [] }]
-  await world.run(() => ask(victim.node!.broker, CreateTopics, { topics, timeoutMs: 10_000, validateOnly: false }))
+  await world.run(() => requestDirectly(victim.node!.broker, CreateTopics, { topics, timeoutMs: 10_000, validateOnly: false }))
   await world.runFor(3000)
   const partition = () => others[0]!.node!.image.topics.get('orders')!.partitions[0]!
   /** Virtual seconds until the condition holds. */
@@ -86,13 +86,13 @@ test.each([
   const { world, cluster, secondsUntil } = await started(timing)
   const transactionalId = 'billing'
   const brokers = cluster.nodes.map(({ node }) => node!.broker)
-  await world.run(() => ask(brokers[0]!, FindCoordinator, { key: '', keyType: 1, coordinatorKeys: [transactionalId] }))
+  await world.run(() => requestDirectly(brokers[0]!, FindCoordinator, { key: '', keyType: 1, coordinatorKeys: [transactionalId] }))
   await world.runFor(20_000 - (brokers[0]!.env.clock.wallTime() % 10_000))
   const broker = brokers.find(({ transactions }) => typeof transactions!.describe(transactionalId) !== 'number')!
   const init = { transactionalId, transactionTimeoutMs: 1000, producerId: -1, producerEpoch: -1, enable2Pc: false, keepPreparedTxn: false }
-  const { producerId, producerEpoch } = await world.run(() => ask(broker, InitProducerId, init))
+  const { producerId, producerEpoch } = await world.run(() => requestDirectly(broker, InitProducerId, init))
   const transaction = { transactionalId, producerId, producerEpoch, verifyOnly: false, topics: [{ name: 'orders', partitions: [0] }] }
-  await world.run(() => ask(broker, AddPartitionsToTxn, { transactions: [transaction] } as never))
+  await world.run(() => requestDirectly(broker, AddPartitionsToTxn, { transactions: [transaction] } as never))
   const isOpen = () => (broker.transactions!.describe(transactionalId) as { status: string }).status === 'Ongoing'
   expect(await secondsUntil(() => !isOpen())).toBeCloseTo(seconds, 0)
 })

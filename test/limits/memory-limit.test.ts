@@ -1,6 +1,6 @@
 // Memory budgets depend on the memory limit of the container.
 import { describe, expect, test } from 'vitest'
-import { AnswerMemory } from '../../src/broker/fetch/answer-memory.ts'
+import { ResponseMemory } from '../../src/broker/fetch/response-memory.ts'
 import { memoryLimitBytes } from '../../src/env/real/process.ts'
 import { budgetWithin, MEMORY, PLENTY_BYTES } from '../../src/limits/budgets.ts'
 
@@ -37,6 +37,6 @@ test('a node that uses its whole memory budgets fits into the container from whi
 
 test('unsent responses may use less memory in a small container', () => {
   const unsent = () => 12 * MIB
-  expect(new AnswerMemory(unsent).allowsOneBatch).toBe(true)
-  expect(new AnswerMemory(unsent, { memoryLimitBytes: 160 * MIB })).toMatchObject({ allowsOneBatch: false, leftBytes: 0 })
+  expect(new ResponseMemory(unsent).allowsOneBatch).toBe(true)
+  expect(new ResponseMemory(unsent, { memoryLimitBytes: 160 * MIB })).toMatchObject({ allowsOneBatch: false, leftBytes: 0 })
 })

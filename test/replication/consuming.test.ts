@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest'
 import { fetch } from '../../src/broker/api/01-fetch.ts'
 import type { Broker } from '../../src/broker/broker.ts'
-import { AnswerMemory } from '../../src/broker/fetch/answer-memory.ts'
 import { FetchSessions } from '../../src/broker/fetch/fetch-sessions.ts'
+import { ResponseMemory } from '../../src/broker/fetch/response-memory.ts'
 import type { RequestContext } from '../../src/broker/handler.ts'
-import { Slices } from '../../src/broker/slices.ts'
+import { TimeSlices } from '../../src/broker/time-slices.ts'
 import { sleep } from '../../src/env/env.ts'
 import { ReadMemory } from '../../src/limits/read-memory.ts'
 import type { Fetch } from '../../src/protocol/api/01-fetch.ts'
@@ -22,13 +22,13 @@ async function consume({ env, image, replicas }: LabBroker, offsets: readonly nu
     replicas,
     config: { 'fetch.max.bytes': 1000 },
     fetchSessions: new FetchSessions({ maxSessions: 0, maxBytes: 0, evictionMs: 0, randomId: () => 1 }),
-    answerMemory: new AnswerMemory(() => 0),
+    responseMemory: new ResponseMemory(() => 0),
     readMemory: new ReadMemory(env),
     departures: { newLeaders: () => undefined },
     endpointsOf: () => [],
   } as unknown as Broker
   const connection = { rest: async () => true, listenerName: '' }
-  const context = { version: 12, may: () => true, connection, slices: new Slices(env.clock, connection) } as unknown as RequestContext
+  const context = { version: 12, may: () => true, connection, slices: new TimeSlices(env.clock, connection) } as unknown as RequestContext
   const partitions = offsets.map((fetchOffset, partition) => ({
     partition,
     fetchOffset,
@@ -50,7 +50,7 @@ async function consume({ env, image, replicas }: LabBroker, offsets: readonly nu
     forgottenTopicsData: [],
     rackId: '',
   }
-  const answer = (await fetch.answer(broker, request as never, context)) as unknown as ResponseOf<typeof Fetch>
+  const answer = (await fetch.handle(broker, request as never, context)) as unknown as ResponseOf<typeof Fetch>
   return answer.responses[0]!.partitions
 }
 

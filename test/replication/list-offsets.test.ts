@@ -21,7 +21,7 @@ async function search({ image, replicas: real }: LabBroker, meanwhile = () => {}
   const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: 0 }] }]
   const request = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: 0 } as RequestOf<typeof ListOffsets>
   const context = { version: ListOffsets.maxVersion, may: () => true, slices: { isOver: () => false } } as unknown as RequestContext
-  const answer = await listOffsets.answer(
+  const answer = await listOffsets.handle(
     { image, replicas: { leaderOf }, departures: { newLeaders: () => undefined } } as unknown as Broker,
     request,
     context,

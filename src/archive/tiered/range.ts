@@ -16,7 +16,7 @@ export async function archivedLogsOf(
   clock: Clock,
   store: ObjectStore,
   isOwnEpoch: Search['isOwnEpoch'],
-): Promise<Omit<ArchivedLogs, 'keepAsItIs'>> {
+): Promise<Omit<ArchivedLogs, 'makeReadOnly'>> {
   const { restorePoint } = await findRestorePoint(store)
   const image = restorePoint && (await unlessLost(readMetadata(store, restorePoint.manifest.metadata)))?.image
   return {

@@ -118,9 +118,11 @@ export function encodeAnswer(answer: unknown): Buffer {
 }
 
 /** As with other messages between brokers, an answer that cannot be read counts as none. */
-export function askerOf({ broker }: { readonly broker: Pick<ArchiveHost['broker'], 'ask'> }): AskStep {
+export function askerOf({ broker }: { readonly broker: Pick<ArchiveHost['broker'], 'request'> }): AskStep {
   return async (brokerId, step, request) => {
-    const answer = await broker.ask(brokerId, 'archive', { payload: Buffer.from(JSON.stringify({ step, round: NO_ROUND, ...request })) })
+    const answer = await broker.request(brokerId, 'archive', {
+      payload: Buffer.from(JSON.stringify({ step, round: NO_ROUND, ...request })),
+    })
     try {
       return answer === undefined || answer.payload.length === 0 ? undefined : parse(answer.payload, STEPS[step].answer)
     } catch (error) {

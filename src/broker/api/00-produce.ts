@@ -61,11 +61,11 @@ import {
   refusedBefore,
   refusedElsewhere,
 } from '../refused-batches.ts'
-import { type FirstBatch, type Verified, verifyAll } from '../transactions/verification.ts'
+import { type FirstBatch, type VerificationResult, verifyAll } from '../transactions/verification.ts'
 
 type Request = RequestOf<typeof Produce>
 type Response = ResponseOf<typeof Produce>
-type PartitionAnswer = Mutable<Response['responses'][number]['partitionResponses'][number]>
+type PartitionResponse = Mutable<Response['responses'][number]['partitionResponses'][number]>
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 
 /** A batch that is in the log and waits for its acknowledgement. */
@@ -75,7 +75,7 @@ interface Appended {
   readonly topicKey: string
   readonly batch: Buffer
   readonly replica: LocalReplica
-  readonly answer: PartitionAnswer
+  readonly entry: PartitionResponse
   /** The batch is acknowledged when the leader's `ackableOffset` (acks=1) or the high watermark (acks=all) reaches this offset. */
   readonly requiredOffset: number
 }
@@ -87,14 +87,14 @@ interface Appended {
 const UNPACKED_PER_REQUEST_BYTES = 8 * 1024 * 1024
 /** How long after a leader change clients may still send to the old leader. They refresh their metadata every five minutes. */
 const TAKEOVER_MS = 300_000
-const NO_RECORD_ERRORS: PartitionAnswer['recordErrors'] = []
+const NO_RECORD_ERRORS: PartitionResponse['recordErrors'] = []
 /** Errors of a batch as a whole. Kafka sends no log start offset with them. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([CORRUPT_MESSAGE, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, KAFKA_STORAGE_ERROR])
 
 export const produce = handler(Produce, {
   // The log retains the request buffer for the batches that it keeps. All other fields are copied during decoding.
-  keepsNothing: true,
-  answer(broker, request, context) {
+  releasesRequestBuffer: true,
+  handle(broker, request, context) {
     if (context.clientId !== RESTORE_CLIENT_ID && isTransactional(request) && !mayWriteTransaction(broker, request, context))
       return refuseAll(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
     const admitted = admitProduce(broker, request, context)
@@ -108,7 +108,7 @@ export const produce = handler(Produce, {
 
 // ------------------------------------------------------------------------------------------------------------------------------- append
 
-type LaterAnswer = HandlerResult<typeof Produce> | Promise<HandlerResult<typeof Produce>>
+type PendingResult = HandlerResult<typeof Produce> | Promise<HandlerResult<typeof Produce>>
 
 function mayWriteTransaction({ transactions }: Broker, { transactionalId }: Request, context: RequestContext): boolean {
   return transactions !== undefined && transactionalId !== null && context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId)
@@ -118,7 +118,7 @@ function mayWriteTransaction({ transactions }: Broker, { transactionalId }: Requ
  * Appends the batches, after waiting for two things if needed: the coordinator's verification of a partition that is new to a transaction,
  * and free space in a disk budget. Later requests of the connection queue behind a waiting request.
  */
-function verifyAndAppend(broker: Broker, request: AdmittedProduce, context: RequestContext): LaterAnswer {
+function verifyAndAppend(broker: Broker, request: AdmittedProduce, context: RequestContext): PendingResult {
   const { session } = context
   if (session.appending === undefined && firstBatches(broker, request, context).length === 0 && !needsSpace(broker, request))
     return appendAll(broker, request, context, NOTHING_VERIFIED)
@@ -132,9 +132,9 @@ function verifyAndAppend(broker: Broker, request: AdmittedProduce, context: Requ
     const dueMs = broker.env.clock.now() + TIME.spaceInBudget.size
     while (needsSpace(broker, request)) await broker.grants.changed(dueMs)
     // Wrap the result in an object, so that `turn` resolves after the append and does not wait for the acknowledgement.
-    const answered: { readonly answer: LaterAnswer } = { answer: appendAll(broker, request, context, verified) }
+    const wrapped: { readonly result: PendingResult } = { result: appendAll(broker, request, context, verified) }
     for (const [replica, { verification }] of verified) replica.endVerification(verification)
-    return answered
+    return wrapped
   })
   const appended = turn.then(
     () => {},
@@ -144,7 +144,7 @@ function verifyAndAppend(broker: Broker, request: AdmittedProduce, context: Requ
   void appended.then(() => {
     if (session.appending === appended) session.appending = undefined
   })
-  return turn.then(({ answer }) => answer)
+  return turn.then(({ result }) => result)
 }
 
 /** Whether the request must wait until a disk budget grants more bytes. */
@@ -160,7 +160,7 @@ function needsSpace(broker: Broker, { targets }: AdmittedProduce): boolean {
   })
 }
 
-const NOTHING_VERIFIED: ReadonlyMap<LocalReplica, Verified> = new Map()
+const NOTHING_VERIFIED: ReadonlyMap<LocalReplica, VerificationResult> = new Map()
 
 /** The batches that begin a transaction in their partition. Batches that are refused anyway, or stored already, are left out. */
 function firstBatches(broker: Broker, { transactionalId, acks, targets }: AdmittedProduce, context: RequestContext): FirstBatch[] {
@@ -193,8 +193,8 @@ function appendAll(
   broker: Broker,
   request: AdmittedProduce,
   context: RequestContext,
-  verified: ReadonlyMap<LocalReplica, Verified>,
-): LaterAnswer {
+  verified: ReadonlyMap<LocalReplica, VerificationResult>,
+): PendingResult {
   const appended: Appended[] = []
   const response = append(broker, request, context, { appended, verified })
   if (request.acks === 0) {
@@ -215,7 +215,7 @@ function append(
   broker: Broker,
   request: AdmittedProduce,
   context: RequestContext,
-  shared: Pick<OnePartition, 'appended' | 'verified'>,
+  shared: Pick<PartitionAppend, 'appended' | 'verified'>,
 ): Response {
   const byId = context.version >= 13
   const responses: Response['responses'][number][] = []
@@ -224,22 +224,22 @@ function append(
   for (const target of request.targets) {
     const { name, topicId, partitionData } = target.sent
     const topic = topicOf(broker, target)
-    const partitionResponses: PartitionAnswer[] = []
+    const partitionResponses: PartitionResponse[] = []
     for (const { index, records } of partitionData) {
-      const answer = newAnswer(index)
-      partitionResponses.push(answer)
+      const entry = newPartitionResponse(index)
+      partitionResponses.push(entry)
       const topicKey = byId ? topicId : name
       const outcome =
         typeof target.allowed !== 'number'
-          ? appendOne(broker, { topic, topicKey, byId, acks: request.acks, index, records, context, answer, unpacking, ...shared })
+          ? appendOne(broker, { topic, topicKey, byId, acks: request.acks, index, records, context, entry, unpacking, ...shared })
           : target.allowed
       if (outcome === NONE) continue
       if (typeof outcome === 'number' && isRetriable(outcome) && hasHeader(records))
         noteRefusal(context.session, { topic: topicKey, index, b: records, errorCode: outcome })
-      const refusal = typeof outcome === 'number' ? outcome : refuseBehind(answer, outcome)
-      answer.errorCode = refusal
-      answer.errorMessage ??= errorMessage(refusal)
-      if (refusal === NOT_LEADER_OR_FOLLOWER && topic !== undefined) nameLeader(answer, topic, leadersElsewhere)
+      const refusal = typeof outcome === 'number' ? outcome : refuseAfterGap(entry, outcome)
+      entry.errorCode = refusal
+      entry.errorMessage ??= errorMessage(refusal)
+      if (refusal === NOT_LEADER_OR_FOLLOWER && topic !== undefined) setCurrentLeader(entry, topic, leadersElsewhere)
     }
     if (partitionResponses.length > 0) responses.push({ name, topicId, partitionResponses })
   }
@@ -247,14 +247,14 @@ function append(
 }
 
 /** Tells the client which broker leads the partition. KIP-951. */
-function nameLeader(answer: PartitionAnswer, topic: TopicImage, leadersElsewhere: Set<number>): void {
-  const state = topic.partitions[answer.index]
+function setCurrentLeader(entry: PartitionResponse, topic: TopicImage, leadersElsewhere: Set<number>): void {
+  const state = topic.partitions[entry.index]
   if (state === undefined) return
-  answer.currentLeader = { leaderId: state.leader, leaderEpoch: state.leaderEpoch }
+  entry.currentLeader = { leaderId: state.leader, leaderEpoch: state.leaderEpoch }
   if (state.leader >= 0) leadersElsewhere.add(state.leader)
 }
 
-interface OnePartition {
+interface PartitionAppend {
   readonly topic: TopicImage | undefined
   /** Name or id of the topic, whichever the client sent. */
   readonly topicKey: string
@@ -263,20 +263,20 @@ interface OnePartition {
   readonly index: number
   readonly records: Buffer | null
   readonly context: RequestContext
-  readonly answer: PartitionAnswer
+  readonly entry: PartitionResponse
   readonly unpacking: UnpackBudget
   readonly appended: Appended[]
-  readonly verified: ReadonlyMap<LocalReplica, Verified>
+  readonly verified: ReadonlyMap<LocalReplica, VerificationResult>
 }
 
 /** @returns NONE if the batch is in the log. Otherwise an error code, or the earlier batches that the producer must resend first */
-function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
-  const { topic, acks, index, answer, context } = one
+function appendOne(broker: Broker, one: PartitionAppend): number | RefusedBatches {
+  const { topic, acks, index, entry, context } = one
   if (topic === undefined) return one.byId ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION
   if (topic.partitions[index] === undefined) return UNKNOWN_TOPIC_OR_PARTITION
   if (context.clientId === RESTORE_CLIENT_ID) return appendRestored(broker, topic, one)
   const single = readSingleBatch(one.records, context.version)
-  if (!single.ok) return refuse(answer, single)
+  if (!single.ok) return refuse(entry, single)
   const topicError = errorOfTopic(topic, acks, context)
   if (topicError !== NONE) return topicError
   const replica = broker.replicas.leaderOf(topic, index)
@@ -297,15 +297,14 @@ function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
     const missing = refused ?? missingFromFormerLeader(broker, replica, one, place)
     if (missing !== undefined) return missing
   }
-  if (result.ok || !WITHOUT_LOG_START.has(result.errorCode)) answer.logStartOffset = replica.log.logStartOffset
-  if (!result.ok) return refuse(answer, result)
+  if (result.ok || !WITHOUT_LOG_START.has(result.errorCode)) entry.logStartOffset = replica.log.logStartOffset
+  if (!result.ok) return refuse(entry, result)
   noteStored(context.session, place)
-  answer.baseOffset = result.baseOffset
-  answer.logAppendTimeMs = result.logAppendTimeMs
+  entry.baseOffset = result.baseOffset
+  entry.logAppendTimeMs = result.logAppendTimeMs
   const requiredOffset = result.lastOffset + 1
   const reached = acks === -1 ? replica.leader!.highWatermark : replica.log.ackableOffset
-  if (acks !== 0 && reached < requiredOffset)
-    one.appended.push({ topic, topicKey: one.topicKey, batch: b, replica, answer, requiredOffset })
+  if (acks !== 0 && reached < requiredOffset) one.appended.push({ topic, topicKey: one.topicKey, batch: b, replica, entry, requiredOffset })
   return NONE
 }
 
@@ -313,7 +312,7 @@ function appendOne(broker: Broker, one: OnePartition): number | RefusedBatches {
 function appendRestored(
   broker: Broker,
   topic: TopicImage,
-  { topicKey, acks, index, records, context, answer, appended }: OnePartition,
+  { topicKey, acks, index, records, context, entry, appended }: PartitionAppend,
 ): number {
   if (!context.may('ALTER', 'CLUSTER')) return CLUSTER_AUTHORIZATION_FAILED
   if (acks !== -1) return INVALID_REQUIRED_ACKS
@@ -322,9 +321,9 @@ function appendRestored(
   const replica = broker.replicas.leaderOf(topic, index)
   if (typeof replica === 'number') return replica
   const result = replica.appendRestored(records)
-  if (!result.ok) return refuse(answer, result)
-  answer.baseOffset = result.baseOffset
-  appended.push({ topic, topicKey, batch: records, replica, answer, requiredOffset: result.lastOffset + 1 })
+  if (!result.ok) return refuse(entry, result)
+  entry.baseOffset = result.baseOffset
+  appended.push({ topic, topicKey, batch: records, replica, entry, requiredOffset: result.lastOffset + 1 })
   return NONE
 }
 
@@ -334,13 +333,18 @@ function wouldBeFirst({ log }: LocalReplica, b: Buffer): boolean {
   return producerId >= 0 && log.producers.takesAnySequence(producerId, batch.producerEpoch(b, 0))
 }
 
-function missingBeforeFirst(broker: Broker, replica: LocalReplica, one: OnePartition, place: BatchPlace): RefusedBatches | undefined {
+function missingBeforeFirst(broker: Broker, replica: LocalReplica, one: PartitionAppend, place: BatchPlace): RefusedBatches | undefined {
   // With acks=0 the producer never retries, so its batch must not be refused as a precaution.
   const takenOver = one.acks !== 0 && isTakenOver(broker, replica)
   return refusedAsFirst(one.context.session, { ...place, leaderEpoch: replica.leaderEpoch, isTakenOver: takenOver })
 }
 
-function missingFromFormerLeader(broker: Broker, replica: LocalReplica, one: OnePartition, place: BatchPlace): RefusedBatches | undefined {
+function missingFromFormerLeader(
+  broker: Broker,
+  replica: LocalReplica,
+  one: PartitionAppend,
+  place: BatchPlace,
+): RefusedBatches | undefined {
   const producer = replica.log.producers.producers.get(batch.producerId(place.b, 0))!
   const { epochStartOffset, highWatermark } = replica.leader!
   const takenOver = isTakenOver(broker, replica) ? { highWatermark } : undefined
@@ -356,27 +360,27 @@ function isTakenOver({ env, image }: Broker, { leader }: LocalReplica): boolean 
  * Returns NONE if the batch may begin a transaction in its partition. Returns an error if the coordinator has not verified the transaction,
  * or the transaction has ended since.
  */
-function unverifiedError(verified: Verified | undefined): number {
+function unverifiedError(verified: VerificationResult | undefined): number {
   if (verified === undefined) return INVALID_TXN_STATE
   if (verified.errorCode !== NONE) return verified.errorCode
   return verified.verification.isOver ? INVALID_TXN_STATE : NONE
 }
 
-function refuseBehind(answer: PartitionAnswer, { firstSequence, errorCode, heldBack }: RefusedBatches): number {
-  answer.errorMessage =
+function refuseAfterGap(entry: PartitionResponse, { firstSequence, errorCode, heldBack }: RefusedBatches): number {
+  entry.errorMessage =
     heldBack?.sequence === firstSequence
       ? 'The former leader may have refused earlier batches of this producer. Send all unacknowledged ones again, the oldest first.'
       : `The batch with sequence ${firstSequence} must come first. It was refused for a moment: send it again, then this one.`
   return errorCode
 }
 
-function refuse(answer: PartitionAnswer, { errorCode, errorMessage, recordErrors }: Rejected): number {
-  answer.errorMessage = errorMessage
-  answer.recordErrors = recordErrors
+function refuse(entry: PartitionResponse, { errorCode, errorMessage, recordErrors }: Rejected): number {
+  entry.errorMessage = errorMessage
+  entry.recordErrors = recordErrors
   return errorCode
 }
 
-function newAnswer(index: number): PartitionAnswer {
+function newPartitionResponse(index: number): PartitionResponse {
   return {
     index,
     errorCode: NONE,
@@ -403,14 +407,14 @@ function acknowledged(
   return new Promise(resolve => {
     const pending = new PendingProduce(
       (slot, errorCode) => {
-        const { answer, topic, topicKey, batch: b, replica, requiredOffset } = appended[slot]!
-        if (errorCode !== NONE) fail(answer, errorCode)
-        else if (acks === -1 && replica.leader!.highWatermark < requiredOffset) fail(answer, REQUEST_TIMED_OUT)
-        else if (acks === -1 && !replica.hasMinIsr) fail(answer, NOT_ENOUGH_REPLICAS_AFTER_APPEND)
-        if (errorCode === NOT_LEADER_OR_FOLLOWER) nameLeader(answer, topic, leadersElsewhere)
+        const { entry, topic, topicKey, batch: b, replica, requiredOffset } = appended[slot]!
+        if (errorCode !== NONE) fail(entry, errorCode)
+        else if (acks === -1 && replica.leader!.highWatermark < requiredOffset) fail(entry, REQUEST_TIMED_OUT)
+        else if (acks === -1 && !replica.hasMinIsr) fail(entry, NOT_ENOUGH_REPLICAS_AFTER_APPEND)
+        if (errorCode === NOT_LEADER_OR_FOLLOWER) setCurrentLeader(entry, topic, leadersElsewhere)
         // The batch may be truncated after a full disk or a leader change. Remember the error, since later batches would then leave a gap.
-        const { index, errorCode: answered = NONE } = answer
-        if (isRetriable(answered)) noteRefusal(session, { topic: topicKey, index, b, errorCode: answered })
+        const { index, errorCode: sentCode = NONE } = entry
+        if (isRetriable(sentCode)) noteRefusal(session, { topic: topicKey, index, b, errorCode: sentCode })
       },
       () => {
         stopListening()
@@ -450,11 +454,11 @@ function timeOut(pending: PendingProduce, appended: readonly Appended[]): void {
 
 // --------------------------------------------------------------------------------------------------------------------------------- errors
 
-function fail(answer: PartitionAnswer, errorCode: number): void {
-  answer.errorCode = errorCode
-  answer.errorMessage = errorMessage(errorCode)
-  answer.baseOffset = -1
-  answer.logAppendTimeMs = -1
+function fail(entry: PartitionResponse, errorCode: number): void {
+  entry.errorCode = errorCode
+  entry.errorMessage = errorMessage(errorCode)
+  entry.baseOffset = -1
+  entry.logAppendTimeMs = -1
 }
 
 function firstError(response: Response): string | undefined {

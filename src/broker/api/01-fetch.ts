@@ -36,13 +36,13 @@ import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts
 import { limitsOf, readOrPark } from '../fetch/park.ts'
 import {
   bufferRefsOf,
-  costsPosition,
   isEnough,
   needsOtherLeader,
   type PartitionRead,
-  type Pass,
   protectPositions,
+  type ReadPass,
   readPartitions,
+  resetsPosition,
   watchesOf,
 } from '../fetch/read-partitions.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
@@ -54,10 +54,10 @@ const FIRST_VERSION_OF_LEADERS = 16
 
 type Request = RequestOf<typeof Fetch>
 type Response = ResponseOf<typeof Fetch>
-type PartitionAnswer = Response['responses'][number]['partitions'][number]
+type PartitionResponse = Response['responses'][number]['partitions'][number]
 
 export const fetch = handler(Fetch, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     if (Math.max(request.replicaId, request.replicaState.replicaId) >= 0) {
       return new CloseConnection('a replica fetches on a client listener')
     }
@@ -70,17 +70,17 @@ export const fetch = handler(Fetch, {
     const elected = broker.departures.newLeaders(() => needsOtherLeader(reader))
     if (elected !== undefined) await elected
     let readCount = 0
-    const response = await readOrPark<Response>(broker, limits, context, async (budget, occasion) => {
+    const response = await readOrPark<Response>(broker, limits, context, async (budget, reason) => {
       const pass = await readPartitions(reader, budget)
       const awaitsRemote = readCount++ === 0 && pass.loads.length > 0 && !isEnough(pass, 1)
-      if (awaitsRemote || (occasion === 'first read' && !isEnough(pass, minBytes))) {
+      if (awaitsRemote || (reason === 'first read' && !isEnough(pass, minBytes))) {
         releaseAll(bufferRefsOf(pass))
         const waitMs = awaitsRemote ? Math.max(maxWaitMs, broker.config['remote.fetch.max.wait.ms']) : maxWaitMs
         return { watches: watchesOf(pass), events: pass.loads, minBytes: Math.max(1, minBytes), maxWaitMs: waitMs }
       }
       context.responseBuffers = bufferRefsOf(pass)
-      if (pass.reads.some(costsPosition)) await protectPositions(pass)
-      return { answer: await compose(broker, request, session, pass, context) }
+      if (pass.reads.some(resetsPosition)) await protectPositions(pass)
+      return { response: await compose(broker, request, session, pass, context) }
     })
     return response ?? new CloseConnection('client closed')
   },
@@ -112,11 +112,11 @@ async function compose(
   broker: Broker,
   request: Request,
   session: FetchContext,
-  pass: Pass,
+  pass: ReadPass,
   { version, connection, slices }: RequestContext,
 ): Promise<Response> {
   const { sessionId, errorCode, sent } = broker.fetchSessions.finish(session, pass.reads, broker.env.clock.now())
-  const responses: { topic: string; topicId: string; partitions: PartitionAnswer[] }[] = []
+  const responses: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = []
   const leadersElsewhere = new Set<number>()
   for (const i of sent) {
     if (slices.isOver()) await slices.next()
@@ -125,13 +125,13 @@ async function compose(
     let last = responses.at(-1)
     if (last === undefined || last.topic !== topic || last.topicId !== topicId)
       responses.push((last = { topic, topicId: topicId || ZERO_UUID, partitions: [] }))
-    last.partitions.push(partitionAnswer(requested.partition, found, request.isolationLevel, version))
+    last.partitions.push(partitionResponse(requested.partition, found, request.isolationLevel, version))
     if (found.currentLeader !== undefined && found.currentLeader.leaderId >= 0) leadersElsewhere.add(found.currentLeader.leaderId)
   }
   return { errorCode, sessionId, responses, nodeEndpoints: broker.endpointsOf(leadersElsewhere, connection.listenerName) }
 }
 
-function partitionAnswer(partitionIndex: number, found: PartitionRead, isolationLevel: number, version: number): PartitionAnswer {
+function partitionResponse(partitionIndex: number, found: PartitionRead, isolationLevel: number, version: number): PartitionResponse {
   return {
     partitionIndex,
     // Clients of v5 and below do not know KAFKA_STORAGE_ERROR.
@@ -153,6 +153,6 @@ function hasAborted(errorCode: number, isolationLevel: number): boolean {
 }
 
 /** The response for a partition when the whole request failed. */
-function refused({ partition: partitionIndex }: RequestedPartition, errorCode: number): PartitionAnswer {
+function refused({ partition: partitionIndex }: RequestedPartition, errorCode: number): PartitionResponse {
   return { partitionIndex, errorCode, highWatermark: -1, abortedTransactions: [], records: [] }
 }

@@ -35,16 +35,16 @@ import { checkIsolationLevel, READ_COMMITTED } from '../fetch/isolation-level.ts
 import { handler } from '../handler.ts'
 import { canBeReplaced, LeadershipProof } from '../leadership-proof.ts'
 import { isLedElsewhere } from '../partition-view.ts'
-import type { Slices } from '../slices.ts'
+import type { TimeSlices } from '../time-slices.ts'
 
-type Question = RequestOf<typeof ListOffsets>['topics'][number]['partitions'][number]
+type Query = RequestOf<typeof ListOffsets>['topics'][number]['partitions'][number]
 
-interface Asked {
+interface LookupOptions {
   readonly version: number
   /** True if the isolation level is `read_committed`. */
   readonly isCommitted: boolean
   /** True if the client wants the offsets of this broker's replica, even if it is a follower (replica id -2). */
-  readonly isOfCopy: boolean
+  readonly isDebugReplica: boolean
   /** Total timeout for the request's searches in remote storage. 0 means remote.list.offsets.request.timeout.ms. */
   readonly timeoutMs: number
   readonly proof: LeadershipProof
@@ -77,12 +77,19 @@ const FIRST_VERSION_OF: Readonly<Record<number, number>> = {
 const NOT_FOUND: Found = { offset: -1, timestamp: -1, leaderEpoch: -1 }
 
 export const listOffsets = handler(ListOffsets, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     checkIsolationLevel(request.isolationLevel)
     const isCommitted = request.isolationLevel === READ_COMMITTED
     const { timeoutMs, replicaId, acceptsOldEnd } = request
-    const isOfCopy = replicaId === DEBUGGING_REPLICA_ID
-    const asked: Asked = { version: context.version, isCommitted, isOfCopy, timeoutMs, acceptsOldEnd, proof: new LeadershipProof(broker) }
+    const isDebugReplica = replicaId === DEBUGGING_REPLICA_ID
+    const options: LookupOptions = {
+      version: context.version,
+      isCommitted,
+      isDebugReplica,
+      timeoutMs,
+      acceptsOldEnd,
+      proof: new LeadershipProof(broker),
+    }
     const { slices } = context
     await broker.departures.newLeaders(() =>
       request.topics.some(({ name, partitions }) =>
@@ -90,26 +97,26 @@ export const listOffsets = handler(ListOffsets, {
       ),
     )
     const duplicates = await duplicatesIn(request.topics, slices)
-    const answered = new Set<string>()
+    const responded = new Set<string>()
     const topics = []
     for (const { name, partitions } of request.topics) {
       const mayDescribe = context.may('DESCRIBE', 'TOPIC', name)
-      const answers = []
-      for (const question of partitions) {
+      const responses = []
+      for (const query of partitions) {
         if (slices.isOver()) await slices.next()
-        const key = `${name}/${question.partitionIndex}`
-        if (answered.has(key)) continue
+        const key = `${name}/${query.partitionIndex}`
+        if (responded.has(key)) continue
         const isDuplicate = duplicates.has(key)
-        if (isDuplicate) answered.add(key)
+        if (isDuplicate) responded.add(key)
         const refusal = !mayDescribe ? TOPIC_AUTHORIZATION_FAILED : isDuplicate ? INVALID_REQUEST : undefined
-        const result = refusal ?? lookUp(broker, name, question, asked)
+        const result = refusal ?? lookUp(broker, name, query, options)
         const found = result instanceof Promise ? await result : result
-        answers.push({
-          partitionIndex: question.partitionIndex,
+        responses.push({
+          partitionIndex: query.partitionIndex,
           ...(typeof found === 'number' ? { errorCode: found, offset: -1, timestamp: -1, leaderEpoch: -1 } : { errorCode: NONE, ...found }),
         })
       }
-      if (answers.length > 0) topics.push({ name, partitions: answers })
+      if (responses.length > 0) topics.push({ name, partitions: responses })
     }
     return { topics }
   },
@@ -125,54 +132,51 @@ export const listOffsets = handler(ListOffsets, {
 function lookUp(
   broker: Broker,
   name: string,
-  question: Question,
-  asked: Asked,
+  query: Query,
+  options: LookupOptions,
   isProven = false,
 ): Found | number | Promise<Found | number> {
-  const { version } = asked
-  if (question.timestamp < 0 && version < (FIRST_VERSION_OF[question.timestamp] ?? Number.POSITIVE_INFINITY)) return UNSUPPORTED_VERSION
+  const { version } = options
+  if (query.timestamp < 0 && version < (FIRST_VERSION_OF[query.timestamp] ?? Number.POSITIVE_INFINITY)) return UNSUPPORTED_VERSION
   const topic = broker.image.topics.get(name)
   if (topic === undefined) return UNKNOWN_TOPIC_OR_PARTITION
-  if (asked.isOfCopy && (question.timestamp === LATEST || question.timestamp === EARLIEST)) {
+  if (options.isDebugReplica && (query.timestamp === LATEST || query.timestamp === EARLIEST)) {
     const idle =
-      topic.partitions[question.partitionIndex]?.leader === -1
-        ? broker.replicas.replicaOf(topic.topicId, question.partitionIndex)
-        : undefined
-    if (idle !== undefined && question.timestamp === LATEST)
+      topic.partitions[query.partitionIndex]?.leader === -1 ? broker.replicas.replicaOf(topic.topicId, query.partitionIndex) : undefined
+    if (idle !== undefined && query.timestamp === LATEST)
       return { ...at(idle.log, idle.log.logEndOffset - 1), offset: idle.log.logEndOffset }
-    const copy = broker.replicas.readableOf(topic, question.partitionIndex, question.currentLeaderEpoch)
-    if (typeof copy === 'number') return copy
-    return at(copy.log, question.timestamp === LATEST ? copy.log.logEndOffset : copy.log.logStartOffset)
+    const local = broker.replicas.readableOf(topic, query.partitionIndex, query.currentLeaderEpoch)
+    if (typeof local === 'number') return local
+    return at(local.log, query.timestamp === LATEST ? local.log.logEndOffset : local.log.logStartOffset)
   }
-  const replica = broker.replicas.leaderOf(topic, question.partitionIndex, question.currentLeaderEpoch)
+  const replica = broker.replicas.leaderOf(topic, query.partitionIndex, query.currentLeaderEpoch)
   if (typeof replica === 'number') return replica
-  if (
-    (question.timestamp === LATEST || question.timestamp === MAX_TIMESTAMP) &&
-    !asked.acceptsOldEnd &&
-    !isProven &&
-    canBeReplaced(replica)
-  )
-    return asked.proof.holdsFor(replica).then(holds => (holds ? lookUp(broker, name, question, asked, true) : NOT_LEADER_OR_FOLLOWER))
-  const answer = answerTo(replica, question.timestamp, asked)
-  return answer instanceof Promise && replica.log.tiers.hasRemote ? inTime(broker, answer, asked) : answer
+  if ((query.timestamp === LATEST || query.timestamp === MAX_TIMESTAMP) && !options.acceptsOldEnd && !isProven && canBeReplaced(replica))
+    return options.proof.holdsFor(replica).then(holds => (holds ? lookUp(broker, name, query, options, true) : NOT_LEADER_OR_FOLLOWER))
+  const response = offsetFor(replica, query.timestamp, options)
+  return response instanceof Promise && replica.log.tiers.hasRemote ? withRemoteTimeout(broker, response, options) : response
 }
 
-async function inTime({ env: { clock }, config }: Broker, search: Promise<Found | number>, asked: Asked): Promise<Found | number> {
-  asked.dueMs ??= clock.now() + (asked.timeoutMs > 0 ? asked.timeoutMs : config['remote.list.offsets.request.timeout.ms'])
-  let answer: Found | number = REQUEST_TIMED_OUT
-  const answered = search.then(found => (answer = found))
-  await within(clock, Math.max(0, asked.dueMs - clock.now()), answered)
-  return answer
+async function withRemoteTimeout(
+  { env: { clock }, config }: Broker,
+  search: Promise<Found | number>,
+  options: LookupOptions,
+): Promise<Found | number> {
+  options.dueMs ??= clock.now() + (options.timeoutMs > 0 ? options.timeoutMs : config['remote.list.offsets.request.timeout.ms'])
+  let response: Found | number = REQUEST_TIMED_OUT
+  const responded = search.then(found => (response = found))
+  await within(clock, Math.max(0, options.dueMs - clock.now()), responded)
+  return response
 }
 
 function at(log: PartitionLog, offset: number): Found {
   return { offset, timestamp: -1, leaderEpoch: log.leaderEpochAt(offset) }
 }
 
-function answerTo(
+function offsetFor(
   replica: LocalReplica,
   timestamp: number,
-  { version, isCommitted, proof }: Asked,
+  { version, isCommitted, proof }: LookupOptions,
 ): Found | number | Promise<Found | number> {
   const { log } = replica
   const { leaderEpoch } = replica.leader!
@@ -211,7 +215,7 @@ async function search(log: PartitionLog, timestamp: number, endOffset: number): 
 }
 
 /** Returns the partitions that appear more than once in the request. Each gets a single error entry in the response. */
-async function duplicatesIn(topics: RequestOf<typeof ListOffsets>['topics'], slices: Slices): Promise<Set<string>> {
+async function duplicatesIn(topics: RequestOf<typeof ListOffsets>['topics'], slices: TimeSlices): Promise<Set<string>> {
   const seen = new Set<string>()
   const duplicates = new Set<string>()
   for (const { name, partitions } of topics) {

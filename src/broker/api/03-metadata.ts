@@ -30,18 +30,18 @@ import {
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
-import { authorizedClusterOperations, authorizedOperations, NOT_ASKED } from '../authorization.ts'
+import { authorizedClusterOperations, authorizedOperations, OPERATIONS_OMITTED } from '../authorization.ts'
 import type { Broker, BrokerEndpoint } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { leadersOf, type PartitionView, sendOnIfOutdated, viewOf } from '../partition-view.ts'
+import { disconnectIfStale, leadersOf, type PartitionView, viewOf } from '../partition-view.ts'
 
 type Request = RequestOf<typeof Metadata>
-type TopicAnswer = ResponseOf<typeof Metadata>['topics'][number]
+type TopicResponse = ResponseOf<typeof Metadata>['topics'][number]
 
 export const metadata = handler(Metadata, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const topics = await broker.departures.withLiveLeaders(context.session, () => topicsFor(broker, request, context), leadersOf)
-    sendOnIfOutdated(broker, context)
+    disconnectIfStale(broker, context)
     return {
       brokers: brokersFor(broker, context),
       clusterId: broker.clusterId,
@@ -72,16 +72,16 @@ function brokersFor(broker: Broker, { session, connection: { listenerName } }: R
 }
 
 /** Describes the requested topics. This yields to other requests, so a topic that is created or deleted meanwhile may or may not appear. */
-async function topicsFor(broker: Broker, request: Request, context: RequestContext): Promise<TopicAnswer[]> {
+async function topicsFor(broker: Broker, request: Request, context: RequestContext): Promise<TopicResponse[]> {
   const { slices } = context
-  const answers: TopicAnswer[] = []
+  const responses: TopicResponse[] = []
   if (request.topics === null || (context.version === 0 && request.topics.length === 0)) {
     for (const topic of [...broker.image.topics.values()]) {
       if (!context.maySilently('DESCRIBE', 'TOPIC', topic.name)) continue
       if (slices.isOver(1 + topic.partitions.length)) await slices.next()
-      answers.push(describeTopic(broker, topic, request, context))
+      responses.push(describeTopic(broker, topic, request, context))
     }
-    return answers
+    return responses
   }
   const seen = new Set<string>()
   const createsTopics = request.allowAutoTopicCreation && broker.config['auto.create.topics.enable']
@@ -98,20 +98,31 @@ async function topicsFor(broker: Broker, request: Request, context: RequestConte
     if (seen.has(key)) continue
     seen.add(key)
     if (byId && topic === undefined) {
-      answers.push({ errorCode: UNKNOWN_TOPIC_ID, name: null, topicId, partitions: [] })
+      responses.push({ errorCode: UNKNOWN_TOPIC_ID, name: null, topicId, partitions: [] })
     } else if (!context.may('DESCRIBE', 'TOPIC', topic?.name ?? name!)) {
       // The response must not tell whether the topic exists, nor the name that belongs to an id.
-      answers.push({ errorCode: TOPIC_AUTHORIZATION_FAILED, name: byId ? null : name, topicId: byId ? topicId : ZERO_UUID, partitions: [] })
+      responses.push({
+        errorCode: TOPIC_AUTHORIZATION_FAILED,
+        name: byId ? null : name,
+        topicId: byId ? topicId : ZERO_UUID,
+        partitions: [],
+      })
     } else if (topic !== undefined) {
       if (slices.isOver(topic.partitions.length)) await slices.next()
-      answers.push(describeTopic(broker, topic, request, context))
+      responses.push(describeTopic(broker, topic, request, context))
     } else if (createsTopics && !mayCreate(context, name!)) {
-      answers.push({ errorCode: TOPIC_AUTHORIZATION_FAILED, name, topicId: ZERO_UUID, partitions: [], isInternal: isInternalTopic(name!) })
+      responses.push({
+        errorCode: TOPIC_AUTHORIZATION_FAILED,
+        name,
+        topicId: ZERO_UUID,
+        partitions: [],
+        isInternal: isInternalTopic(name!),
+      })
     } else {
       const unknown = name!
       const isValid = topicNameError(unknown) === undefined
-      if (isValid && createsTopics && !isInternalTopic(unknown)) missing.set(unknown, answers.length)
-      answers.push({
+      if (isValid && createsTopics && !isInternalTopic(unknown)) missing.set(unknown, responses.length)
+      responses.push({
         errorCode: isValid ? UNKNOWN_TOPIC_OR_PARTITION : INVALID_TOPIC_EXCEPTION,
         name: unknown,
         topicId,
@@ -121,16 +132,16 @@ async function topicsFor(broker: Broker, request: Request, context: RequestConte
       })
     }
   }
-  if (missing.size === 0) return answers
+  if (missing.size === 0) return responses
   const refused = await broker.topicCreation.make([...missing.keys()].map(name => ({ name })))
   for (const [name, place] of missing) {
     const topic = broker.image.topics.get(name)
-    if (topic !== undefined) answers[place] = describeTopic(broker, topic, request, context)
+    if (topic !== undefined) responses[place] = describeTopic(broker, topic, request, context)
     // The name collides with that of another topic, so a retry cannot help.
     else if (refused.get(name)?.errorCode === INVALID_TOPIC_EXCEPTION)
-      answers[place] = { ...answers[place]!, errorCode: INVALID_TOPIC_EXCEPTION }
+      responses[place] = { ...responses[place]!, errorCode: INVALID_TOPIC_EXCEPTION }
   }
-  return answers
+  return responses
 }
 
 function mayCreate(context: RequestContext, name: string): boolean {
@@ -138,10 +149,10 @@ function mayCreate(context: RequestContext, name: string): boolean {
 }
 
 function topicOperations(name: string, request: Request, context: RequestContext): number {
-  return request.includeTopicAuthorizedOperations ? authorizedOperations(context, 'TOPIC', name) : NOT_ASKED
+  return request.includeTopicAuthorizedOperations ? authorizedOperations(context, 'TOPIC', name) : OPERATIONS_OMITTED
 }
 
-function describeTopic(broker: Broker, topic: TopicImage, request: Request, context: RequestContext): TopicAnswer {
+function describeTopic(broker: Broker, topic: TopicImage, request: Request, context: RequestContext): TopicResponse {
   const { version, connection } = context
   return {
     errorCode: NONE,

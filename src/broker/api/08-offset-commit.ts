@@ -5,7 +5,7 @@
 //   whole commit
 // - the response waits until the commit is on disk
 
-import { type CommitAnswer, refusedCommit, refusedIds } from '../../coordinators/group/commits.ts'
+import { type CommitResponse, refusedCommit, refusedIds } from '../../coordinators/group/commits.ts'
 import { allExist, joinTopics, nameTopics, splitByExistence } from '../../coordinators/group/existing-partitions.ts'
 import { OffsetCommit } from '../../protocol/api/08-offset-commit.ts'
 import { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
@@ -18,14 +18,14 @@ type Request = RequestOf<typeof OffsetCommit>
 const FIRST_VERSION_WITH_IDS = 10
 
 export const offsetCommit = handler(OffsetCommit, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     if (!context.may('READ', 'GROUP', request.groupId)) return refusedCommit(request, GROUP_AUTHORIZATION_FAILED)
     return context.version < FIRST_VERSION_WITH_IDS ? commitByNames(broker, request, context) : commitByIds(broker, request, context)
   },
   failed: (request, { errorCode }) => refusedCommit(request, errorCode),
 })
 
-async function commitByIds(broker: Broker, request: Request, context: RequestContext): Promise<CommitAnswer> {
+async function commitByIds(broker: Broker, request: Request, context: RequestContext): Promise<CommitResponse> {
   const { named, unknown } = nameTopics(broker.image, request.topics)
   const refusals = refusedIds(unknown)
   if (named.length === 0) return { topics: refusals }
@@ -33,15 +33,15 @@ async function commitByIds(broker: Broker, request: Request, context: RequestCon
   return { topics: [...topics, ...refusals] }
 }
 
-function commitByNames(broker: Broker, request: Request, context: RequestContext): CommitAnswer | Promise<CommitAnswer> {
+function commitByNames(broker: Broker, request: Request, context: RequestContext): CommitResponse | Promise<CommitResponse> {
   const mayCommitAll = request.topics.every(({ name }) => context.may('READ', 'TOPIC', name))
   if (mayCommitAll && allExist(broker.image, request.topics)) return commit(broker, request, context.version)
   return commitSome(broker, request, context)
 }
 
 /** @param body  names only partitions that exist and that the client may read */
-function commit(broker: Broker, body: Request, apiVersion: number): CommitAnswer | Promise<CommitAnswer> {
-  return broker.groups.ask<CommitAnswer>(body.groupId, {
+function commit(broker: Broker, body: Request, apiVersion: number): CommitResponse | Promise<CommitResponse> {
+  return broker.groups.ask<CommitResponse>(body.groupId, {
     decide: (shard, request, at) =>
       shard.commit({ request, apiVersion, body, topicIdOf: name => broker.image.topics.get(name)?.topicId }, at),
     sharesBatch: true,
@@ -49,7 +49,7 @@ function commit(broker: Broker, body: Request, apiVersion: number): CommitAnswer
   })
 }
 
-async function commitSome(broker: Broker, request: Request, context: RequestContext): Promise<CommitAnswer> {
+async function commitSome(broker: Broker, request: Request, context: RequestContext): Promise<CommitResponse> {
   const mayCommit = ({ name }: Request['topics'][number]) => context.may('READ', 'TOPIC', name)
   const forbidden = request.topics.filter(topic => !mayCommit(topic))
   const { known, unknown } = splitByExistence(broker.image, request.topics.filter(mayCommit))
@@ -58,6 +58,6 @@ async function commitSome(broker: Broker, request: Request, context: RequestCont
     ...refusedCommit({ topics: unknown }, UNKNOWN_TOPIC_OR_PARTITION).topics,
   ]
   if (known.length === 0) return { topics: refusals }
-  const answer = await commit(broker, { ...request, topics: known }, context.version)
-  return { topics: joinTopics(refusals, answer.topics) }
+  const response = await commit(broker, { ...request, topics: known }, context.version)
+  return { topics: joinTopics(refusals, response.topics) }
 }

@@ -35,13 +35,13 @@ type Request = RequestOf<typeof OffsetFetch>
 type Response = ResponseOf<typeof OffsetFetch>
 type Topics = NonNullable<Response['topics']>
 
-interface GroupAnswer {
+interface GroupResponse {
   readonly groupId: string
   readonly topics: Topics
   readonly errorCode: number
 }
 
-interface GroupQuestion {
+interface GroupQuery {
   readonly groupId: string
   /** `topicId` only from version 10 on, and then `name` is ''. */
   readonly topics: readonly { readonly name: string; readonly topicId?: Uuid; readonly partitionIndexes: readonly number[] }[] | null
@@ -51,27 +51,27 @@ interface GroupQuestion {
 }
 
 /** Number of partitions that are looked up without yielding to other requests. */
-const PART = 256
+const PARTITIONS_PER_READ = 256
 const FIRST_VERSION_OF_GROUPS = 8
 const FIRST_VERSION_WITH_IDS = 10
 
 export const offsetFetch = handler(OffsetFetch, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const { version } = context
-    const answers: GroupAnswer[] = []
-    const answer = version < FIRST_VERSION_WITH_IDS ? answerOne : answerById
+    const responses: GroupResponse[] = []
+    const fetchOffsets = version < FIRST_VERSION_WITH_IDS ? fetchGroup : fetchGroupByIds
     const proof = new LeadershipProof(broker)
-    for (const question of questionsOf(request, version)) {
-      const found = await answer(broker, question, request.requireStable, context)
-      const replica = found.errorCode === NONE ? replicaOfGroup(broker, question.groupId) : undefined
+    for (const query of queriesOf(request, version)) {
+      const found = await fetchOffsets(broker, query, request.requireStable, context)
+      const replica = found.errorCode === NONE ? replicaOfGroup(broker, query.groupId) : undefined
       const isCurrent = replica === undefined || !canBeReplaced(replica) || (await proof.holdsFor(replica))
-      answers.push(isCurrent ? found : refused(question, NOT_COORDINATOR, request.requireStable))
+      responses.push(isCurrent ? found : refused(query, NOT_COORDINATOR, request.requireStable))
     }
-    return compose(answers, version)
+    return compose(responses, version)
   },
   failed(request, { errorCode }, { version }) {
-    const answers = questionsOf(request, version).map(question => refused(question, errorCode, request.requireStable))
-    return compose(answers, version)
+    const responses = queriesOf(request, version).map(query => refused(query, errorCode, request.requireStable))
+    return compose(responses, version)
   },
 })
 
@@ -80,48 +80,48 @@ function replicaOfGroup({ image, groups, replicas }: Broker, groupId: string) {
   return topic && replicas.replicaOf(topic.topicId, groups.partitionOf(groupId)!)
 }
 
-function questionsOf(request: Request, version: number): readonly GroupQuestion[] {
+function queriesOf(request: Request, version: number): readonly GroupQuery[] {
   return version >= FIRST_VERSION_OF_GROUPS ? request.groups : [request]
 }
 
-async function answerById(broker: Broker, question: GroupQuestion, requireStable: boolean, context: RequestContext): Promise<GroupAnswer> {
+async function fetchGroupByIds(broker: Broker, query: GroupQuery, requireStable: boolean, context: RequestContext): Promise<GroupResponse> {
   const { topicsById } = broker.image
-  const idOf = new Map((question.topics ?? []).map(({ topicId = ZERO_UUID }) => [topicsById.get(topicId)?.name, topicId]))
-  const named = question.topics?.map(topic => ({ ...topic, name: topicsById.get(topic.topicId ?? ZERO_UUID)?.name ?? '' })) ?? null
-  const answer = await answerOne(broker, { ...question, topics: named?.filter(({ name }) => name !== '') ?? null }, requireStable, context)
-  const known = answer.topics.flatMap(topic => {
+  const idOf = new Map((query.topics ?? []).map(({ topicId = ZERO_UUID }) => [topicsById.get(topicId)?.name, topicId]))
+  const named = query.topics?.map(topic => ({ ...topic, name: topicsById.get(topic.topicId ?? ZERO_UUID)?.name ?? '' })) ?? null
+  const response = await fetchGroup(broker, { ...query, topics: named?.filter(({ name }) => name !== '') ?? null }, requireStable, context)
+  const known = response.topics.flatMap(topic => {
     const topicId = idOf.get(topic.name) ?? broker.image.topics.get(topic.name)?.topicId
     return topicId === undefined ? [] : [{ ...topic, topicId }]
   })
-  const unknown = refused({ ...question, topics: named?.filter(({ name }) => name === '') ?? null }, UNKNOWN_TOPIC_ID, false)
-  return { ...answer, topics: [...known, ...unknown.topics] }
+  const unknown = refused({ ...query, topics: named?.filter(({ name }) => name === '') ?? null }, UNKNOWN_TOPIC_ID, false)
+  return { ...response, topics: [...known, ...unknown.topics] }
 }
 
-async function answerOne(broker: Broker, question: GroupQuestion, requireStable: boolean, context: RequestContext): Promise<GroupAnswer> {
-  const { groupId } = question
+async function fetchGroup(broker: Broker, query: GroupQuery, requireStable: boolean, context: RequestContext): Promise<GroupResponse> {
+  const { groupId } = query
   const { slices } = context
-  if (!context.may('DESCRIBE', 'GROUP', groupId)) return refused(question, GROUP_AUTHORIZATION_FAILED, requireStable)
+  if (!context.may('DESCRIBE', 'GROUP', groupId)) return refused(query, GROUP_AUTHORIZATION_FAILED, requireStable)
   if (requireStable || broker.groups.runtime.mayBeStale(broker.groups.partitionOf(groupId))) {
     const errorCode = await broker.groups.readStable(groupId, { read: () => NONE, refused: code => code })
-    if (errorCode !== NONE) return refused(question, requireStable ? errorCode : NOT_COORDINATOR, requireStable)
+    if (errorCode !== NONE) return refused(query, requireStable ? errorCode : NOT_COORDINATOR, requireStable)
   }
   // Every read checks again that this broker is the coordinator. After a coordinator change, offsets would otherwise look uncommitted.
   const read = <T>(part: (shard: Shard) => T) => broker.groups.read<T | number>(groupId, { read: part, refused: code => code })
-  const stale = read(shard => shard.assigned.judgeFetch(groupId, question.memberId ?? null, question.memberEpoch ?? -1))
-  if (stale !== NONE) return refused(question, stale, requireStable)
+  const stale = read(shard => shard.assigned.judgeFetch(groupId, query.memberId ?? null, query.memberEpoch ?? -1))
+  if (stale !== NONE) return refused(query, stale, requireStable)
   const isOver = (topic: string, value: CommittedOffset) => isGone(broker.image, topic, value.topicId)
-  const all = read(shard => (question.topics === null ? allOf(shard, groupId, isOver, requireStable) : []))
-  if (typeof all === 'number') return refused(question, all, requireStable)
+  const all = read(shard => (query.topics === null ? allOf(shard, groupId, isOver, requireStable) : []))
+  if (typeof all === 'number') return refused(query, all, requireStable)
   const mayDescribe = (name: string) => context.may('DESCRIBE', 'TOPIC', name)
   const topics = all.filter(({ name }) => mayDescribe(name))
-  for (const { name, partitionIndexes } of question.topics ?? []) {
+  for (const { name, partitionIndexes } of query.topics ?? []) {
     if (!mayDescribe(name)) {
       topics.push({ name, partitions: partitionIndexes.map(index => committedAt(index, undefined, TOPIC_AUTHORIZATION_FAILED)) })
       continue
     }
     const partitions: ReturnType<typeof committedAt>[] = []
-    for (let i = 0; i < partitionIndexes.length; i += PART) {
-      const indexes = partitionIndexes.slice(i, i + PART)
+    for (let i = 0; i < partitionIndexes.length; i += PARTITIONS_PER_READ) {
+      const indexes = partitionIndexes.slice(i, i + PARTITIONS_PER_READ)
       if (slices.isOver(indexes.length)) await slices.next()
       const part = read(shard =>
         indexes.map(index => {
@@ -130,7 +130,7 @@ async function answerOne(broker: Broker, question: GroupQuestion, requireStable:
           return committedAt(index, value !== undefined && isOver(name, value) ? undefined : value)
         }),
       )
-      if (typeof part === 'number') return refused(question, part, requireStable)
+      if (typeof part === 'number') return refused(query, part, requireStable)
       partitions.push(...part)
     }
     topics.push({ name, partitions })
@@ -138,7 +138,7 @@ async function answerOne(broker: Broker, question: GroupQuestion, requireStable:
   return { groupId, topics, errorCode: NONE }
 }
 
-function refused({ groupId, topics }: GroupQuestion, errorCode: number, requireStable: boolean): GroupAnswer {
+function refused({ groupId, topics }: GroupQuery, errorCode: number, requireStable: boolean): GroupResponse {
   const errorOfPartition = requireStable && isRetriable(errorCode) ? UNSTABLE_OFFSET_COMMIT : errorCode
   const isOfPartitions = errorCode === UNSTABLE_OFFSET_COMMIT
   return {
@@ -174,7 +174,7 @@ function committedAt(partitionIndex: number, value: CommittedOffset | undefined,
   }
 }
 
-function compose(groups: GroupAnswer[], version: number): Response {
+function compose(groups: GroupResponse[], version: number): Response {
   if (version >= FIRST_VERSION_OF_GROUPS) return { groups }
   const { topics, errorCode } = groups[0]!
   return { topics, errorCode }

@@ -23,7 +23,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { requireOnCluster } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { sendOnIfOutdated, viewOf } from '../partition-view.ts'
+import { disconnectIfStale, viewOf } from '../partition-view.ts'
 
 type Request = RequestOf<typeof FindCoordinator>
 type Found = NonNullable<ResponseOf<typeof FindCoordinator>['coordinators']>[number]
@@ -38,13 +38,13 @@ const FIRST_VERSION_OF_SHARE = 6
 const SHARE_KEY = /^.+:[A-Za-z0-9_-]{22}:\d+$/s
 
 export const findCoordinator = handler(FindCoordinator, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     if (request.keyType === SHARE && context.version >= FIRST_VERSION_OF_SHARE) requireOnCluster(context, 'CLUSTER_ACTION')
     const topic = topicOf(broker, request.keyType)
     const needsTopic = topic !== undefined && !broker.image.topics.has(topic) && !broker.closing
     if (needsTopic && keysOf(request, context).some(key => mayFind(context, request.keyType, key)))
       await broker.topicCreation.make([{ name: topic }])
-    sendOnIfOutdated(broker, context)
+    disconnectIfStale(broker, context)
     return broker.departures.withLiveLeaders(
       context.session,
       () => compose(request, context, key => find(broker, key, request.keyType, context)),

@@ -10,10 +10,10 @@ import type { ResponseOf } from '../../protocol/schema.ts'
 import { uuidFromBytes, uuidToBytes } from '../../util/uuid.ts'
 import { handler } from '../handler.ts'
 
-type Answer = ResponseOf<typeof JoinGroup>
+type Response = ResponseOf<typeof JoinGroup>
 
 export const joinGroup = handler(JoinGroup, {
-  answer({ env, groups, config }, body, context) {
+  handle({ env, groups, config }, body, context) {
     const { version, clientId, connection } = context
     const { groupId, sessionTimeoutMs } = body
     if (!context.may('READ', 'GROUP', groupId)) return refused(version, GROUP_AUTHORIZATION_FAILED)
@@ -21,7 +21,7 @@ export const joinGroup = handler(JoinGroup, {
     if (sessionTimeoutMs < config['group.min.session.timeout.ms'] || sessionTimeoutMs > config['group.max.session.timeout.ms'])
       return refused(version, INVALID_SESSION_TIMEOUT, body.memberId)
     const memberId = newMemberId(clientId, body.groupInstanceId, freshUuid(env.random.bytes(16)))
-    return groups.ask<Answer>(groupId, {
+    return groups.ask<Response>(groupId, {
       decide: (shard, request, at) =>
         shard.request(
           {
@@ -49,6 +49,6 @@ function freshUuid(bytes: Uint8Array): string {
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 
-function refused(version: number, errorCode: number, memberId = ''): Answer {
+function refused(version: number, errorCode: number, memberId = ''): Response {
   return { errorCode, protocolName: version >= 7 ? null : '', leader: '', memberId, members: [] }
 }

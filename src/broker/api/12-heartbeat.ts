@@ -8,7 +8,7 @@ import type { ResponseOf } from '../../protocol/schema.ts'
 import { handler } from '../handler.ts'
 
 export const heartbeat = handler(Heartbeat, {
-  answer({ groups }, body, context) {
+  handle({ groups }, body, context) {
     if (!context.may('READ', 'GROUP', body.groupId)) return { errorCode: GROUP_AUTHORIZATION_FAILED }
     if (body.groupId === '') return { errorCode: INVALID_GROUP_ID }
     return groups.ask<ResponseOf<typeof Heartbeat>>(body.groupId, {

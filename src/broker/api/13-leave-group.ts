@@ -6,7 +6,7 @@ import type { ResponseOf } from '../../protocol/schema.ts'
 import { handler } from '../handler.ts'
 
 export const leaveGroup = handler(LeaveGroup, {
-  answer({ groups }, body, context) {
+  handle({ groups }, body, context) {
     if (!context.may('READ', 'GROUP', body.groupId)) return refused(GROUP_AUTHORIZATION_FAILED)
     if (body.groupId === '') return refused(INVALID_GROUP_ID)
     return groups.ask<ResponseOf<typeof LeaveGroup>>(body.groupId, {

@@ -9,7 +9,7 @@ const FIRST_VERSION_WITH_PROTOCOL = 5
 const NO_BYTES = Buffer.alloc(0)
 
 export const syncGroup = handler(SyncGroup, {
-  answer({ groups }, body, context) {
+  handle({ groups }, body, context) {
     const { version, connection } = context
     const { groupId } = body
     const names = body.protocolType !== null && body.protocolName !== null

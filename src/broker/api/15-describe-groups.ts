@@ -3,7 +3,7 @@
 import { DescribeGroups } from '../../protocol/api/15-describe-groups.ts'
 import { GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, NONE } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema.ts'
-import { authorizedOperations, NOT_ASKED } from '../authorization.ts'
+import { authorizedOperations, OPERATIONS_OMITTED } from '../authorization.ts'
 import { handler } from '../handler.ts'
 
 type DescribedGroup = ResponseOf<typeof DescribeGroups>['groups'][number]
@@ -11,7 +11,7 @@ type DescribedGroup = ResponseOf<typeof DescribeGroups>['groups'][number]
 const FIRST_VERSION_WITH_NOT_FOUND = 6
 
 export const describeGroups = handler(DescribeGroups, {
-  answer: ({ groups }, request, context) => ({
+  handle: ({ groups }, request, context) => ({
     groups: request.groups.map(groupId => {
       if (!context.may('DESCRIBE', 'GROUP', groupId)) return refused(groupId, GROUP_AUTHORIZATION_FAILED)
       const described = groups.read<DescribedGroup>(groupId, {
@@ -19,8 +19,8 @@ export const describeGroups = handler(DescribeGroups, {
           shard.describe(groupId) === undefined ? missing(groupId, context.version) : { groupId, ...shard.describe(groupId)! },
         refused: errorCode => refused(groupId, errorCode),
       })
-      const isAsked = request.includeAuthorizedOperations && (described.errorCode ?? NONE) === NONE
-      return { ...described, authorizedOperations: isAsked ? authorizedOperations(context, 'GROUP', groupId) : NOT_ASKED }
+      const isRequested = request.includeAuthorizedOperations && (described.errorCode ?? NONE) === NONE
+      return { ...described, authorizedOperations: isRequested ? authorizedOperations(context, 'GROUP', groupId) : OPERATIONS_OMITTED }
     }),
   }),
   failed: (request, { errorCode }) => ({ groups: request.groups.map(groupId => refused(groupId, errorCode)) }),

@@ -6,7 +6,7 @@ import { NONE } from '../../protocol/errors.ts'
 import { handler } from '../handler.ts'
 
 export const listGroups = handler(ListGroups, {
-  answer(broker, { statesFilter, typesFilter }, context) {
+  handle(broker, { statesFilter, typesFilter }, context) {
     const groups = broker.groups.list()
     if (typeof groups === 'number') return { errorCode: groups, groups: [] }
     const seesAll = context.maySilently('DESCRIBE', 'CLUSTER')

@@ -10,18 +10,18 @@ import { adminHandler, type RequestContext } from '../handler.ts'
 import { takeLoginStep } from '../logins.ts'
 
 export const saslHandshake = adminHandler(SaslHandshake, {
-  answer(broker, { mechanism }, context) {
+  handle(broker, { mechanism }, context) {
     const { login } = context.session
     if (login !== undefined) return chooseMechanism(broker, login, mechanism, context)
-    context.endsBecause = 'the client wants to log in, but this listener has no logins'
-    context.connection.warn(context.endsBecause, 'set security.protocol=PLAINTEXT (or SSL) in the client')
+    context.closeReason = 'the client wants to log in, but this listener has no logins'
+    context.connection.warn(context.closeReason, 'set security.protocol=PLAINTEXT (or SSL) in the client')
     return { errorCode: ILLEGAL_SASL_STATE, mechanisms: [] }
   },
   failed: (_request, { errorCode }) => ({ errorCode, mechanisms: [] }),
 })
 
 async function chooseMechanism(broker: AdminNode, { rules }: Login, mechanism: string, context: RequestContext) {
-  const answer = await takeLoginStep(broker, context, { type: 'handshake', mechanism, version: context.version })
-  if (answer.type === 'refuse') context.endsBecause = answer.message
-  return { errorCode: 'errorCode' in answer ? answer.errorCode : NONE, mechanisms: [...rules.mechanisms] }
+  const result = await takeLoginStep(broker, context, { type: 'handshake', mechanism, version: context.version })
+  if (result.type === 'refuse') context.closeReason = result.message
+  return { errorCode: 'errorCode' in result ? result.errorCode : NONE, mechanisms: [...rules.mechanisms] }
 }

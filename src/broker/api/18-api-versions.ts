@@ -16,7 +16,7 @@ const NO_NODE = -1
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 export const apiVersions = handler(ApiVersions, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     const apiKeys = advertisedApis({
       allowsConsumerProtocol: broker.groups.allowsConsumerProtocol,
       allowsShareGroups: broker.shares !== undefined,

@@ -8,14 +8,14 @@ import { MAX_NEW_PARTITIONS } from '../../metadata/image/assignments.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { KafkaError, POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
-import { refusalOn, sortOut } from '../authorization.ts'
+import { refusalOn, splitRefused } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { beyondQuota } from '../limits/allowance.ts'
-import type { Slices } from '../slices.ts'
+import { beyondQuota } from '../limits/request-quota.ts'
+import type { TimeSlices } from '../time-slices.ts'
 
 type Request = RequestOf<typeof CreateTopics>
-type TopicAnswer = ResponseOf<typeof CreateTopics>['topics'][number]
+type TopicResponse = ResponseOf<typeof CreateTopics>['topics'][number]
 
 /** Older clients do not know THROTTLING_QUOTA_EXCEEDED. KIP-599. */
 const FIRST_VERSION_WITH_QUOTAS = 6
@@ -23,18 +23,18 @@ const FIRST_VERSION_WITH_QUOTAS = 6
 const PARTITIONS_PER_DECISION = 1000
 
 export const createTopics = handler(CreateTopics, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     if (request.topics.length > MAX_NEW_PARTITIONS) return { topics: await refuseAll(request.topics, context.slices) }
-    const mayCreate = sortOut(request.topics, refusalOf(context))
-    const overQuota = beyondQuota(context.allowance, {
+    const mayCreate = splitRefused(request.topics, refusalOf(context))
+    const overQuota = beyondQuota(context.quota, {
       isStrict: context.version >= FIRST_VERSION_WITH_QUOTAS,
       partitionsOf: topicPartitions(broker.config['num.partitions']),
     })
-    const { allowed, refused: late } = sortOut(mayCreate.allowed, topic => {
+    const { allowed, refused: late } = splitRefused(mayCreate.allowed, topic => {
       const refusal = overQuota(topic)
       return refusal && { name: topic.name, ...refusal }
     })
-    const refused: TopicAnswer[] = [...mayCreate.refused, ...late]
+    const refused: TopicResponse[] = [...mayCreate.refused, ...late]
     if (allowed.length === 0 && refused.length > 0) return { topics: refused }
     const results = await createInSlices(broker, { ...request, topics: allowed })
     const created = results.map(({ topicId }) => topicId).filter(topicId => topicId !== undefined)
@@ -44,11 +44,11 @@ export const createTopics = handler(CreateTopics, {
   failed: (request, { errorCode, errorMessage }) => ({ topics: request.topics.map(({ name }) => ({ name, errorCode, errorMessage })) }),
 })
 
-async function createInSlices(broker: Broker, request: Request): Promise<TopicAnswer[]> {
-  const results: TopicAnswer[] = []
+async function createInSlices(broker: Broker, request: Request): Promise<TopicResponse[]> {
+  const results: TopicResponse[] = []
   try {
     for (const topics of slicesOf(request, topicPartitions(broker.config['num.partitions'])))
-      results.push(...(await broker.agreed(broker.controller.createTopics({ ...request, topics }))).topics)
+      results.push(...(await broker.afterApplied(broker.controller.createTopics({ ...request, topics }))).topics)
   } catch (error) {
     if (!(error instanceof KafkaError) || results.length === 0) throw error
     for (const { name } of request.topics.slice(results.length)) results.push({ name, errorCode: error.code, errorMessage: error.message })
@@ -80,23 +80,23 @@ const topicPartitions =
   ({ assignments, numPartitions }: Request['topics'][number]): number =>
     assignments.length > 0 ? assignments.length : numPartitions === -1 ? byDefault : numPartitions
 
-function refusalOf(context: RequestContext): (topic: Request['topics'][number]) => TopicAnswer | undefined {
+function refusalOf(context: RequestContext): (topic: Request['topics'][number]) => TopicResponse | undefined {
   if (context.maySilently('CREATE', 'CLUSTER')) return () => undefined
   return ({ name }) => (context.may('CREATE', 'TOPIC', name) ? undefined : { name, ...refusalOn('TOPIC') })
 }
 
 /** Leaves out the configs of the new topic if the client may not see them. KIP-525. */
-function forClient(topic: TopicAnswer, context: RequestContext): TopicAnswer {
+function forClient(topic: TopicResponse, context: RequestContext): TopicResponse {
   if (topic.configs === undefined || context.maySilently('DESCRIBE_CONFIGS', 'TOPIC', topic.name)) return topic
   const { name, topicId, errorCode, errorMessage } = topic
   return { name, topicId, errorCode, errorMessage, topicConfigErrorCode: TOPIC_AUTHORIZATION_FAILED }
 }
 
 /** Rejects every topic of an oversized request with the controller's error. Forwarding the request would block the controller too long. */
-async function refuseAll(topics: Request['topics'], slices: Slices): Promise<TopicAnswer[]> {
+async function refuseAll(topics: Request['topics'], slices: TimeSlices): Promise<TopicResponse[]> {
   const errorMessage = 'Excessively large number of partitions per request.'
   const seen = new Set<string>()
-  const refused: TopicAnswer[] = []
+  const refused: TopicResponse[] = []
   for (const { name } of topics) {
     if (slices.isOver()) await slices.next()
     if (seen.has(name)) continue

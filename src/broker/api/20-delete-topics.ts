@@ -7,35 +7,35 @@ import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
 import { INVALID_REQUEST, TOPIC_DELETION_DISABLED, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { ZERO_UUID } from '../../util/uuid.ts'
-import { refusalOn, sortOut } from '../authorization.ts'
+import { refusalOn, splitRefused } from '../authorization.ts'
 import type { AdminNode } from '../broker.ts'
 import { adminHandler, type RequestContext } from '../handler.ts'
-import { beyondQuota } from '../limits/allowance.ts'
+import { beyondQuota } from '../limits/request-quota.ts'
 
 type Target = RequestOf<typeof DeleteTopics>['topics'][number]
-type TopicAnswer = ResponseOf<typeof DeleteTopics>['responses'][number]
+type TopicResponse = ResponseOf<typeof DeleteTopics>['responses'][number]
 
 /** Older clients do not know THROTTLING_QUOTA_EXCEEDED. KIP-599. */
 const FIRST_VERSION_WITH_QUOTAS = 5
 
 export const deleteTopics = adminHandler(DeleteTopics, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const targets = [...request.topics, ...request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))]
-    const mayDelete = sortOut(targets, refusalOf(broker, context))
-    const overQuota = beyondQuota(context.allowance, {
+    const mayDelete = splitRefused(targets, refusalOf(broker, context))
+    const overQuota = beyondQuota(context.quota, {
       isStrict: context.version >= FIRST_VERSION_WITH_QUOTAS,
       partitionsOf: ({ name, topicId }: Target) =>
         (name === null ? broker.image.topicsById.get(topicId) : broker.image.topics.get(name))?.partitions.length ?? 0,
     })
-    const { allowed, refused: late } = sortOut(mayDelete.allowed, target => {
+    const { allowed, refused: late } = splitRefused(mayDelete.allowed, target => {
       const refusal = overQuota(target)
       return refusal && { ...target, ...refusal }
     })
-    const refused: TopicAnswer[] = [...mayDelete.refused, ...late]
+    const refused: TopicResponse[] = [...mayDelete.refused, ...late]
     const response =
       allowed.length === 0 && refused.length > 0
         ? { responses: [] }
-        : await broker.agreed(broker.controller.deleteTopics({ ...request, topics: allowed, topicNames: [] }))
+        : await broker.afterApplied(broker.controller.deleteTopics({ ...request, topics: allowed, topicNames: [] }))
     const responses = [...response.responses, ...refused]
     if (context.version >= 3) return { ...response, responses }
     return {
@@ -55,7 +55,7 @@ export const deleteTopics = adminHandler(DeleteTopics, {
  * Returns the ACL check for topics to delete. An unknown topic id is refused here: it cannot be authorized, and the controller might know
  * the topic and delete it.
  */
-function refusalOf({ config, image }: AdminNode, context: RequestContext): (target: Target) => TopicAnswer | undefined {
+function refusalOf({ config, image }: AdminNode, context: RequestContext): (target: Target) => TopicResponse | undefined {
   if (context.maySilently('DELETE', 'CLUSTER')) return () => undefined
   return ({ name, topicId }) => {
     const byId = topicId !== ZERO_UUID

@@ -30,9 +30,9 @@ const HIGH_WATERMARK = -1
 const NO_LOW_WATERMARK = -1
 
 export const deleteRecords = handler(DeleteRecords, {
-  async answer(broker, { topics, timeoutMs }, context) {
+  async handle(broker, { topics, timeoutMs }, context) {
     await broker.diskSpace.require(SPACE_TO_DELETE_BYTES)
-    const answered = [...merged(topics)].map(async ([name, offsets]) => ({
+    const results = [...merged(topics)].map(async ([name, offsets]) => ({
       name,
       partitions: await Promise.all(
         [...offsets].map(async ([partitionIndex, offset]) => ({
@@ -43,7 +43,7 @@ export const deleteRecords = handler(DeleteRecords, {
         })),
       ),
     }))
-    return { topics: await Promise.all(answered) }
+    return { topics: await Promise.all(results) }
   },
   failed: ({ topics }, { errorCode }) => ({
     topics: topics.map(({ name, partitions }) => ({
@@ -84,11 +84,11 @@ async function deleteBefore(broker: Broker, name: string, o: { partition: number
   const offset = o.offset === HIGH_WATERMARK ? highWatermark : o.offset
   if (offset < 0 || offset > highWatermark)
     return refused((await new LeadershipProof(broker).holdsFor(replica)) ? OFFSET_OUT_OF_RANGE : NOT_LEADER_OR_FOLLOWER)
-  return moveStart(broker, replica, { offset, timeoutMs: o.timeoutMs })
+  return advanceLogStart(broker, replica, { offset, timeoutMs: o.timeoutMs })
 }
 
 /** Advances the log start offset. Resolves when all live replicas have it on disk, or after the timeout. */
-async function moveStart(
+async function advanceLogStart(
   broker: Broker,
   replica: LocalReplica,
   { offset, timeoutMs }: { offset: number; timeoutMs: number },
@@ -101,12 +101,12 @@ async function moveStart(
   }
   broker.replicas.dropBelowStart(replica)
   replica.logStartMoved()
-  const errorCode = replica.leader === undefined ? NOT_LEADER_OR_FOLLOWER : await goneEverywhere(broker, replica, { offset, timeoutMs })
+  const errorCode = replica.leader === undefined ? NOT_LEADER_OR_FOLLOWER : await awaitLowWatermark(broker, replica, { offset, timeoutMs })
   return errorCode === NONE ? { errorCode, lowWatermark: replica.lowWatermark } : refused(errorCode)
 }
 
 /** Waits for the followers, which send their log start offset with each fetch request. */
-function goneEverywhere(
+function awaitLowWatermark(
   broker: Broker,
   replica: LocalReplica,
   { offset, timeoutMs }: { offset: number; timeoutMs: number },

@@ -25,7 +25,7 @@ const FIRST_VERSION_WITH_FENCED = 4
 const refused = (errorCode: number) => ({ errorCode, producerId: -1, producerEpoch: -1 })
 
 export const initProducerId = handler(InitProducerId, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const { transactionalId, producerId, producerEpoch } = request
     if (transactionalId !== null && !context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId))
       return refused(TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
@@ -47,6 +47,6 @@ async function initialize({ transactions, config }: Broker, request: Transaction
   if (transactions === undefined || request.enable2Pc) return refused(TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
   if (request.keepPreparedTxn) return refused(UNSUPPORTED_VERSION)
   if (timeoutMs <= 0 || timeoutMs > config['transaction.max.timeout.ms']) return refused(INVALID_TRANSACTION_TIMEOUT)
-  const answer = await transactions.ask(transactionalId, { type: 'initialize', producerId, producerEpoch, timeoutMs })
-  return { ...answer, errorCode: fencedError(answer.errorCode, knowsFenced) }
+  const response = await transactions.ask(transactionalId, { type: 'initialize', producerId, producerEpoch, timeoutMs })
+  return { ...response, errorCode: fencedError(response.errorCode, knowsFenced) }
 }

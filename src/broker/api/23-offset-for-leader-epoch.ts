@@ -12,7 +12,7 @@ import { handler } from '../handler.ts'
 import { LeadershipProof } from '../leadership-proof.ts'
 import { isLedElsewhere } from '../partition-view.ts'
 
-type Question = RequestOf<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]
+type Query = RequestOf<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]
 
 interface EpochEnd {
   readonly errorCode: number
@@ -21,7 +21,7 @@ interface EpochEnd {
 }
 
 export const offsetForLeaderEpoch = handler(OffsetForLeaderEpoch, {
-  async answer(broker, { topics }, context) {
+  async handle(broker, { topics }, context) {
     const { slices } = context
     await broker.departures.newLeaders(() =>
       topics.some(({ topic, partitions }) =>
@@ -30,32 +30,32 @@ export const offsetForLeaderEpoch = handler(OffsetForLeaderEpoch, {
     )
     const seesAll = context.maySilently('CLUSTER_ACTION', 'CLUSTER')
     const proof = new LeadershipProof(broker)
-    const answers = []
+    const responses = []
     for (const { topic, partitions } of topics) {
       if (slices.isOver()) await slices.next()
       const mayDescribe = seesAll || context.may('DESCRIBE', 'TOPIC', topic)
       const ends = []
-      for (const question of partitions) {
+      for (const query of partitions) {
         if (slices.isOver()) await slices.next()
-        const end = mayDescribe ? await endOf(broker, topic, question, proof) : refused(TOPIC_AUTHORIZATION_FAILED)
-        ends.push({ partition: question.partition, ...end })
+        const end = mayDescribe ? await endOf(broker, topic, query, proof) : refused(TOPIC_AUTHORIZATION_FAILED)
+        ends.push({ partition: query.partition, ...end })
       }
-      answers.push({ topic, partitions: ends })
+      responses.push({ topic, partitions: ends })
     }
-    return { topics: answers }
+    return { topics: responses }
   },
   failed: ({ topics }, { errorCode }) => ({
     topics: topics.map(({ topic, partitions }) => ({ topic, partitions: partitions.map(({ partition }) => ({ partition, errorCode })) })),
   }),
 })
 
-async function endOf(broker: Broker, name: string, question: Question, proof: LeadershipProof): Promise<EpochEnd> {
+async function endOf(broker: Broker, name: string, query: Query, proof: LeadershipProof): Promise<EpochEnd> {
   const topic = broker.image.topics.get(name)
   const replica =
-    topic === undefined ? UNKNOWN_TOPIC_OR_PARTITION : broker.replicas.leaderOf(topic, question.partition, question.currentLeaderEpoch)
+    topic === undefined ? UNKNOWN_TOPIC_OR_PARTITION : broker.replicas.leaderOf(topic, query.partition, query.currentLeaderEpoch)
   if (typeof replica === 'number') return refused(replica)
-  const { epoch, endOffset } = replica.log.epochs.endOffsetFor(question.leaderEpoch)
-  const isFinal = question.leaderEpoch < replica.leaderEpoch
+  const { epoch, endOffset } = replica.log.epochs.endOffsetFor(query.leaderEpoch)
+  const isFinal = query.leaderEpoch < replica.leaderEpoch
   if (!isFinal && !(await proof.holdsFor(replica))) return refused(NOT_LEADER_OR_FOLLOWER)
   return { errorCode: NONE, leaderEpoch: epoch, endOffset }
 }

@@ -15,7 +15,7 @@ import {
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
-import { requireOnCluster, sortOut } from '../authorization.ts'
+import { requireOnCluster, splitRefused } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 import { fencedError } from '../transactions/fenced-error.ts'
@@ -28,24 +28,26 @@ type CodeOf = (topic: string, partition: number) => number
 const FIRST_VERSION_OF_BROKERS = 4
 
 export const addPartitionsToTxn = handler(AddPartitionsToTxn, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     const { transactions } = broker
-    if (transactions === undefined) return answerAll(request, context, () => TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+    if (transactions === undefined) return responseForAll(request, context, () => TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
     if (context.version < FIRST_VERSION_OF_BROKERS) return addForClient(broker, request, context)
     requireOnCluster(context, 'CLUSTER_ACTION')
     return addForBroker(broker, request)
   },
   failed: (request, { errorCode }, context) =>
-    context.version < FIRST_VERSION_OF_BROKERS ? answerAll(request, context, () => errorCode) : { errorCode, resultsByTransaction: [] },
+    context.version < FIRST_VERSION_OF_BROKERS
+      ? responseForAll(request, context, () => errorCode)
+      : { errorCode, resultsByTransaction: [] },
 })
 
 async function addForClient(broker: Broker, request: Request, context: RequestContext): Promise<Response> {
   const { v3AndBelowTransactionalId: transactionalId, v3AndBelowTopics } = request
   if (!context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId))
-    return answerAll(request, context, () => TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+    return responseForAll(request, context, () => TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
   const refusals = refusalsOf(broker, v3AndBelowTopics, topic => !isInternalTopic(topic) && context.may('WRITE', 'TOPIC', topic))
-  if (refusals !== undefined) return answerAll(request, context, refusals)
-  if (transactionalId === '') return answerAll(request, context, () => INVALID_REQUEST)
+  if (refusals !== undefined) return responseForAll(request, context, refusals)
+  if (transactionalId === '') return responseForAll(request, context, () => INVALID_REQUEST)
   const { errorCode } = await broker.transactions!.ask(transactionalId, {
     type: 'add',
     producerId: request.v3AndBelowProducerId,
@@ -53,11 +55,11 @@ async function addForClient(broker: Broker, request: Request, context: RequestCo
     topics: v3AndBelowTopics.map(({ name, partitions }) => ({ topic: name, partitions })),
     clientVersion: 0,
   })
-  return answerAll(request, context, () => fencedError(errorCode, context.version >= 2))
+  return responseForAll(request, context, () => fencedError(errorCode, context.version >= 2))
 }
 
 async function addForBroker(broker: Broker, request: Request): Promise<Response> {
-  const { allowed, refused } = sortOut(request.transactions, ({ transactionalId, topics }) => {
+  const { allowed, refused } = splitRefused(request.transactions, ({ transactionalId, topics }) => {
     const refusals = refusalsOf(broker, topics, () => true)
     return refusals && { transactionalId, topicResults: resultsOf(topics, refusals) }
   })
@@ -82,7 +84,7 @@ function resultsOf(topics: Topics, codeOf: CodeOf) {
   }))
 }
 
-function answerAll({ transactions, v3AndBelowTopics }: Request, { version }: RequestContext, codeOf: CodeOf): Response {
+function responseForAll({ transactions, v3AndBelowTopics }: Request, { version }: RequestContext, codeOf: CodeOf): Response {
   if (version < FIRST_VERSION_OF_BROKERS) return { resultsByTopicV3AndBelow: resultsOf(v3AndBelowTopics, codeOf) }
   return {
     errorCode: NONE,

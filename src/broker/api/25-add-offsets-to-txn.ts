@@ -12,7 +12,7 @@ import { handler } from '../handler.ts'
 import { fencedError } from '../transactions/fenced-error.ts'
 
 export const addOffsetsToTxn = handler(AddOffsetsToTxn, {
-  async answer(broker, { transactionalId, groupId, producerId, producerEpoch }, context) {
+  async handle(broker, { transactionalId, groupId, producerId, producerEpoch }, context) {
     const { transactions, groups } = broker
     if (transactions === undefined || !context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId))
       return { errorCode: TRANSACTIONAL_ID_AUTHORIZATION_FAILED }

@@ -8,16 +8,16 @@ import { handler } from '../handler.ts'
 import { fencedError } from '../transactions/fenced-error.ts'
 
 export const endTxn = handler(EndTxn, {
-  async answer({ transactions }, { transactionalId, producerId, producerEpoch, committed }, context) {
+  async handle({ transactions }, { transactionalId, producerId, producerEpoch, committed }, context) {
     if (transactions === undefined || !context.may('WRITE', 'TRANSACTIONAL_ID', transactionalId))
       return { errorCode: TRANSACTIONAL_ID_AUTHORIZATION_FAILED }
     if (transactionalId === '') return { errorCode: INVALID_REQUEST }
     const raisesEpoch = context.version >= 5
-    const answer = await transactions.ask(transactionalId, { type: 'end', producerId, producerEpoch, committed, raisesEpoch })
+    const response = await transactions.ask(transactionalId, { type: 'end', producerId, producerEpoch, committed, raisesEpoch })
     return {
-      errorCode: fencedError(answer.errorCode, context.version >= 2),
-      producerId: answer.producerId,
-      producerEpoch: answer.producerEpoch,
+      errorCode: fencedError(response.errorCode, context.version >= 2),
+      producerId: response.producerId,
+      producerEpoch: response.producerEpoch,
     }
   },
   failed: (_request, { errorCode }) => ({ errorCode }),

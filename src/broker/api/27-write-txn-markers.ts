@@ -6,7 +6,7 @@ import { handler } from '../handler.ts'
 import { writeMarkers } from '../transactions/markers.ts'
 
 export const writeTxnMarkers = handler(WriteTxnMarkers, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     if (!context.maySilently('ALTER', 'CLUSTER')) requireOnCluster(context, 'CLUSTER_ACTION')
     return writeMarkers(broker, request)
   },

@@ -3,7 +3,7 @@
 // - a producer that sends the member and generation of its consumer is refused after a rebalance; without them nothing is checked
 // - a fenced producer gets INVALID_PRODUCER_EPOCH in every version, as in Kafka, whose clients expect it here
 // - the group's partition of __consumer_offsets must be part of the transaction. From version 5 on it is added here
-import { type CommitAnswer, refusedCommit, refusedIds } from '../../coordinators/group/commits.ts'
+import { type CommitResponse, refusedCommit, refusedIds } from '../../coordinators/group/commits.ts'
 import { joinTopics, nameTopics, splitByExistence } from '../../coordinators/group/existing-partitions.ts'
 import { OFFSETS_TOPIC } from '../../coordinators/group/records.ts'
 import { TxnOffsetCommit } from '../../protocol/api/28-txn-offset-commit.ts'
@@ -34,12 +34,14 @@ const FIRST_VERSION_THAT_ADDS = 5
 const FIRST_VERSION_WITH_IDS = 6
 
 export const txnOffsetCommit = handler(TxnOffsetCommit, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     if (broker.transactions === undefined || !context.may('WRITE', 'TRANSACTIONAL_ID', request.transactionalId))
       return refused(request, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context)
     if (!context.may('READ', 'GROUP', request.groupId)) return refused(request, GROUP_AUTHORIZATION_FAILED, context)
     // Topics may change while the transaction is verified, so they are checked afterwards. Topic errors take precedence, as in Kafka.
-    const errorCode = namesReadableTopic(broker, request, context) ? await whyNot(broker, request, context) : TOPIC_AUTHORIZATION_FAILED
+    const errorCode = namesReadableTopic(broker, request, context)
+      ? await verifyTransaction(broker, request, context)
+      : TOPIC_AUTHORIZATION_FAILED
     return (context.version < FIRST_VERSION_WITH_IDS ? commitByNames : commitByIds)(broker, request, context, errorCode)
   },
   failed: (request, { errorCode }, context) => refused(request, errorCode, context),
@@ -51,14 +53,14 @@ function namesReadableTopic({ image }: Broker, { topics }: Request, context: Req
   return named.some(({ name }) => context.maySilently('READ', 'TOPIC', name))
 }
 
-async function commitByIds(broker: Broker, request: Request, context: RequestContext, errorCode: number): Promise<CommitAnswer> {
+async function commitByIds(broker: Broker, request: Request, context: RequestContext, errorCode: number): Promise<CommitResponse> {
   const { named, unknown } = nameTopics(broker.image, request.topics)
   const { topics } = await commitByNames(broker, { ...request, topics: named }, context, errorCode)
   return { topics: [...topics, ...refusedIds(unknown)] }
 }
 
 /** @param errorCode  the result of verifying the transaction. Unless it is NONE, all otherwise valid partitions get this error */
-async function commitByNames(broker: Broker, request: Request, context: RequestContext, errorCode: number): Promise<CommitAnswer> {
+async function commitByNames(broker: Broker, request: Request, context: RequestContext, errorCode: number): Promise<CommitResponse> {
   const mayCommit = ({ name }: Request['topics'][number]) => context.may('READ', 'TOPIC', name)
   const { known, unknown } = splitByExistence(broker.image, request.topics.filter(mayCommit))
   const refusals = [
@@ -67,11 +69,15 @@ async function commitByNames(broker: Broker, request: Request, context: RequestC
   ]
   if (known.length === 0) return { topics: refusals }
   const rest = { ...request, topics: known }
-  const answer = errorCode === NONE ? await commit(broker, rest, context) : refused(rest, errorCode, context)
-  return { topics: joinTopics(refusals, answer.topics) }
+  const response = errorCode === NONE ? await commit(broker, rest, context) : refused(rest, errorCode, context)
+  return { topics: joinTopics(refusals, response.topics) }
 }
 
-async function whyNot(broker: Broker, { transactionalId, groupId, producerId, producerEpoch }: Request, context: RequestContext) {
+async function verifyTransaction(
+  broker: Broker,
+  { transactionalId, groupId, producerId, producerEpoch }: Request,
+  context: RequestContext,
+) {
   const { transactions, groups } = broker
   if (groupId === '') return INVALID_GROUP_ID
   const partition = groups.partitionOf(groupId)
@@ -92,10 +98,10 @@ async function whyNot(broker: Broker, { transactionalId, groupId, producerId, pr
 }
 
 /** @param request  names only partitions that exist and that the client may read */
-function commit({ groups, image }: Broker, request: Request, context: RequestContext): CommitAnswer | Promise<CommitAnswer> {
+function commit({ groups, image }: Broker, request: Request, context: RequestContext): CommitResponse | Promise<CommitResponse> {
   const { groupId, producerId, producerEpoch } = request
   const body = { ...request, retentionTimeMs: -1, topics: request.topics.map(topic => ({ ...topic })) }
-  return groups.ask<CommitAnswer>(groupId, {
+  return groups.ask<CommitResponse>(groupId, {
     decide: (shard, token, at) =>
       shard.commit(
         {
@@ -112,7 +118,7 @@ function commit({ groups, image }: Broker, request: Request, context: RequestCon
 }
 
 /** Builds an error response. Clients before v2 do not retry COORDINATOR_LOAD_IN_PROGRESS, so they get COORDINATOR_NOT_AVAILABLE. */
-function refused({ topics }: Pick<Request, 'topics'>, errorCode: number, { version }: RequestContext): CommitAnswer {
+function refused({ topics }: Pick<Request, 'topics'>, errorCode: number, { version }: RequestContext): CommitResponse {
   const code = errorCode === COORDINATOR_LOAD_IN_PROGRESS && version < 2 ? COORDINATOR_NOT_AVAILABLE : errorCode
   return refusedCommit({ topics }, code)
 }

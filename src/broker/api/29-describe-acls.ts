@@ -8,7 +8,7 @@ import { requireAuthorizer, requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const describeAcls = adminHandler(DescribeAcls, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'DESCRIBE')
     requireAuthorizer(broker)
     const filter = {

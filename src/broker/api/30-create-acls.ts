@@ -5,10 +5,10 @@ import { requireAuthorizer, requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const createAcls = adminHandler(CreateAcls, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     requireAuthorizer(broker)
-    return broker.agreed(broker.controller.createAcls(request))
+    return broker.afterApplied(broker.controller.createAcls(request))
   },
   failed: ({ creations }, error) => ({ results: creations.map(() => error) }),
 })

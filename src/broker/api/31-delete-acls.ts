@@ -5,10 +5,10 @@ import { requireAuthorizer, requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const deleteAcls = adminHandler(DeleteAcls, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
     requireAuthorizer(broker)
-    return broker.agreed(broker.controller.deleteAcls(request))
+    return broker.afterApplied(broker.controller.deleteAcls(request))
   },
   failed: ({ filters }, error) => ({ filterResults: filters.map(() => ({ ...error, matchingAcls: [] })) }),
 })

@@ -31,7 +31,7 @@ type Result = ResponseOf<typeof DescribeConfigs>['results'][number]
 const DUPLICATE = { errorCode: INVALID_REQUEST, errorMessage: 'Each resource must appear at most once.' }
 
 export const describeConfigs = adminHandler(DescribeConfigs, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const { slices } = context
     const seen = new Set<string>()
     const results: Result[] = []

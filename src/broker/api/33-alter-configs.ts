@@ -5,7 +5,7 @@ import { adminHandler } from '../handler.ts'
 import { changeConfigs } from '../maintenance/config-changes.ts'
 
 export const alterConfigs = adminHandler(AlterConfigs, {
-  answer: (broker, request, context) =>
+  handle: (broker, request, context) =>
     changeConfigs(broker, context, {
       resources: request.resources,
       replacesAll: true,

@@ -13,12 +13,12 @@ import type { Broker } from '../broker.ts'
 import { handler } from '../handler.ts'
 
 export const alterReplicaLogDirs = handler(AlterReplicaLogDirs, {
-  async answer(broker, { dirs }, context) {
+  async handle(broker, { dirs }, context) {
     requireOnCluster(context, 'ALTER')
     const { slices } = context
     const topics = new Map<string, Map<number, number>>()
-    for (const { path, topics: asked } of dirs) {
-      for (const { name, partitions } of asked) {
+    for (const { path, topics: requested } of dirs) {
+      for (const { name, partitions } of requested) {
         for (const partition of partitions) {
           let errors = topics.get(name)
           if (errors === undefined) topics.set(name, (errors = new Map()))

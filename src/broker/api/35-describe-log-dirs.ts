@@ -16,7 +16,7 @@ import { handler } from '../handler.ts'
 type Topics = NonNullable<RequestOf<typeof DescribeLogDirs>['topics']>
 
 export const describeLogDirs = handler(DescribeLogDirs, {
-  async answer(broker, { topics, wantsReport }, context) {
+  async handle(broker, { topics, wantsReport }, context) {
     requireOnCluster(context, 'DESCRIBE')
     const [{ totalBytes, freeBytes }, report] = await Promise.all([
       broker.diskSpace.reported.read(),
@@ -36,9 +36,9 @@ export const describeLogDirs = handler(DescribeLogDirs, {
 })
 
 /** Returns the log sizes of the requested partitions, or of all partitions if `requested` is null. */
-function sizesOf(broker: Broker, asked: Topics | null) {
+function sizesOf(broker: Broker, requested: Topics | null) {
   const topics = new Map<string, { partitionIndex: number; partitionSize: number; offsetLag: number; isFutureKey: boolean }[]>()
-  for (const { topic, partition, log } of asked === null ? broker.replicas.all() : replicasAmong(broker, asked)) {
+  for (const { topic, partition, log } of requested === null ? broker.replicas.all() : replicasAmong(broker, requested)) {
     let partitions = topics.get(topic)
     if (partitions === undefined) topics.set(topic, (partitions = []))
     partitions.push({ partitionIndex: partition, partitionSize: log.sizeBytes, offsetLag: 0, isFutureKey: false })
@@ -46,9 +46,9 @@ function sizesOf(broker: Broker, asked: Topics | null) {
   return [...topics].map(([name, partitions]) => ({ name, partitions }))
 }
 
-function replicasAmong({ image, replicas }: Broker, asked: Topics): Set<LocalReplica> {
+function replicasAmong({ image, replicas }: Broker, requested: Topics): Set<LocalReplica> {
   const found = new Set<LocalReplica>()
-  for (const { topic, partitions } of asked) {
+  for (const { topic, partitions } of requested) {
     const topicId = image.topics.get(topic)?.topicId
     if (topicId === undefined) continue
     for (const partition of partitions) {

@@ -9,17 +9,17 @@ import { takeLoginStep } from '../logins.ts'
 const NOTHING = Buffer.alloc(0)
 
 export const saslAuthenticate = adminHandler(SaslAuthenticate, {
-  async answer(broker, { authBytes }, context) {
+  async handle(broker, { authBytes }, context) {
     if (context.session.login === undefined)
       return { errorCode: ILLEGAL_SASL_STATE, errorMessage: 'This listener has no logins', authBytes: NOTHING }
-    const answer = await takeLoginStep(broker, context, { type: 'token', bytes: authBytes })
-    if (answer.type === 'refuse') context.endsBecause = answer.message
-    if ('errorCode' in answer) return { errorCode: answer.errorCode, errorMessage: answer.message, authBytes: NOTHING }
-    const lifetimeMs = answer.type === 'loggedIn' ? answer.lifetimeMs : 0
+    const result = await takeLoginStep(broker, context, { type: 'token', bytes: authBytes })
+    if (result.type === 'refuse') context.closeReason = result.message
+    if ('errorCode' in result) return { errorCode: result.errorCode, errorMessage: result.message, authBytes: NOTHING }
+    const lifetimeMs = result.type === 'loggedIn' ? result.lifetimeMs : 0
     return {
       errorCode: 0,
       errorMessage: null,
-      authBytes: 'bytes' in answer ? answer.bytes : NOTHING,
+      authBytes: 'bytes' in result ? result.bytes : NOTHING,
       sessionLifetimeMs: lifetimeMs === Number.POSITIVE_INFINITY ? 0 : Math.floor(lifetimeMs),
     }
   },

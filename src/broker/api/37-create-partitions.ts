@@ -3,9 +3,9 @@
 import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import { NONE } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
-import { refusalOn, sortOut } from '../authorization.ts'
+import { refusalOn, splitRefused } from '../authorization.ts'
 import { handler } from '../handler.ts'
-import { beyondQuota } from '../limits/allowance.ts'
+import { beyondQuota } from '../limits/request-quota.ts'
 
 type Topic = RequestOf<typeof CreatePartitions>['topics'][number]
 
@@ -13,18 +13,18 @@ type Topic = RequestOf<typeof CreatePartitions>['topics'][number]
 const FIRST_VERSION_WITH_QUOTAS = 3
 
 export const createPartitions = handler(CreatePartitions, {
-  async answer(broker, request, context) {
-    const overQuota = beyondQuota(context.allowance, {
+  async handle(broker, request, context) {
+    const overQuota = beyondQuota(context.quota, {
       isStrict: context.version >= FIRST_VERSION_WITH_QUOTAS,
       partitionsOf: ({ name, count }: Topic) => Math.max(0, count - (broker.image.topics.get(name)?.partitions.length ?? count)),
     })
-    const { allowed, refused } = sortOut(request.topics, topic => {
+    const { allowed, refused } = splitRefused(request.topics, topic => {
       const { name } = topic
       const refusal = context.may('ALTER', 'TOPIC', name) ? overQuota(topic) : refusalOn('TOPIC')
       return refusal && { name, ...refusal }
     })
     if (allowed.length === 0 && refused.length > 0) return { results: refused }
-    const response = await broker.agreed(broker.controller.createPartitions({ ...request, topics: allowed }))
+    const response = await broker.afterApplied(broker.controller.createPartitions({ ...request, topics: allowed }))
     const grown = response.results.filter(({ errorCode }) => errorCode === NONE).map(({ name }) => broker.image.topics.get(name)?.topicId)
     if (!request.validateOnly) {
       await broker.replicas.settledWithin(

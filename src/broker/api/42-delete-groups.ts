@@ -12,7 +12,7 @@ interface Result {
 }
 
 export const deleteGroups = handler(DeleteGroups, {
-  async answer(broker, { groupsNames }, context) {
+  async handle(broker, { groupsNames }, context) {
     const { groups } = broker
     const deleted = [...new Set(groupsNames)].map(async groupId => {
       const refused = (errorCode: number) => [{ groupId, errorCode }]

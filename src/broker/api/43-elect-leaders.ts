@@ -7,9 +7,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { handler } from '../handler.ts'
 
 export const electLeaders = handler(ElectLeaders, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
-    const response = await broker.agreed(broker.controller.electLeaders(request))
+    const response = await broker.afterApplied(broker.controller.electLeaders(request))
     const elected = response.replicaElectionResults
       .filter(({ partitionResult }) => partitionResult.some(({ errorCode }) => (errorCode ?? NONE) === NONE))
       .map(({ topic }) => broker.image.topics.get(topic)?.topicId)

@@ -9,7 +9,7 @@ import { changeConfigs } from '../maintenance/config-changes.ts'
 import { changeLogLevel } from '../maintenance/log-level.ts'
 
 export const incrementalAlterConfigs = adminHandler(IncrementalAlterConfigs, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const loggers = request.resources.filter(({ resourceType }) => resourceType === BROKER_LOGGER_RESOURCE)
     const others = request.resources.filter(({ resourceType }) => resourceType !== BROKER_LOGGER_RESOURCE)
     const local = loggers.map(resource => {

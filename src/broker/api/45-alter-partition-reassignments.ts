@@ -6,9 +6,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const alterPartitionReassignments = adminHandler(AlterPartitionReassignments, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
-    return broker.agreed(broker.controller.alterPartitionReassignments(request))
+    return broker.afterApplied(broker.controller.alterPartitionReassignments(request))
   },
   failed: ({ allowReplicationFactorChange, topics }, { errorCode, errorMessage }) => ({
     allowReplicationFactorChange,

@@ -8,7 +8,7 @@ import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const listPartitionReassignments = adminHandler(ListPartitionReassignments, {
-  answer({ image }, request, context) {
+  handle({ image }, request, context) {
     requireOnCluster(context, 'DESCRIBE')
     const { topics } = image
     const wanted: Iterable<readonly [TopicImage | undefined, readonly (PartitionImage | undefined)[]]> =
@@ -18,12 +18,12 @@ export const listPartitionReassignments = adminHandler(ListPartitionReassignment
             const topic = topics.get(name)
             return [topic, partitionIndexes.map(index => topic?.partitions[index])] as const
           })
-    const answers = []
+    const responses = []
     for (const [topic, partitions] of wanted) {
       const moving = partitions.filter(state => state !== undefined).filter(isMoving)
-      if (topic !== undefined && moving.length > 0) answers.push({ name: topic.name, partitions: moving.map(describe) })
+      if (topic !== undefined && moving.length > 0) responses.push({ name: topic.name, partitions: moving.map(describe) })
     }
-    return { errorCode: NONE, errorMessage: null, topics: answers }
+    return { errorCode: NONE, errorMessage: null, topics: responses }
   },
   failed: ({ topics }, error) => ({
     ...error,

@@ -12,11 +12,11 @@ import {
 import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { handler } from '../handler.ts'
 
-type Answer = ResponseOf<typeof OffsetDelete>
+type Response = ResponseOf<typeof OffsetDelete>
 type Topic = RequestOf<typeof OffsetDelete>['topics'][number]
 
 export const offsetDelete = handler(OffsetDelete, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const { groupId } = request
     if (!context.may('DELETE', 'GROUP', groupId)) return refused(GROUP_AUTHORIZATION_FAILED)
     const mayRead = ({ name }: Topic) => context.may('READ', 'TOPIC', name)
@@ -27,19 +27,19 @@ export const offsetDelete = handler(OffsetDelete, {
       ...unknown.map(topic => refusedTopic(topic, UNKNOWN_TOPIC_OR_PARTITION)),
     ]
     if (groupId === '') return refused(INVALID_GROUP_ID)
-    const answer = await broker.groups.ask<Answer>(groupId, {
+    const response = await broker.groups.ask<Response>(groupId, {
       decide: (shard, token) => shard.deleteOffsets({ request: token, body: { ...request, topics: known } }),
       refused,
     })
-    return answer.errorCode === NONE ? { ...answer, topics: joinTopics(topics, answer.topics) } : answer
+    return response.errorCode === NONE ? { ...response, topics: joinTopics(topics, response.topics) } : response
   },
   failed: (_request, { errorCode }) => refused(errorCode),
 })
 
-function refusedTopic({ name, partitions }: Topic, errorCode: number): Answer['topics'][number] {
+function refusedTopic({ name, partitions }: Topic, errorCode: number): Response['topics'][number] {
   return { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) }
 }
 
-function refused(errorCode: number): Answer {
+function refused(errorCode: number): Response {
   return { errorCode, topics: [] }
 }

@@ -15,7 +15,7 @@ const DEFAULT = 1
 const ANY_SPECIFIED = 2
 
 export const describeClientQuotas = handler(DescribeClientQuotas, {
-  answer({ image }, { components, strict }, context) {
+  handle({ image }, { components, strict }, context) {
     requireOnCluster(context, 'DESCRIBE_CONFIGS')
     check(components)
     const fits = (entity: QuotaEntity) =>

@@ -5,9 +5,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { handler } from '../handler.ts'
 
 export const alterClientQuotas = handler(AlterClientQuotas, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER_CONFIGS')
-    return broker.agreed(broker.controller.alterClientQuotas(request))
+    return broker.afterApplied(broker.controller.alterClientQuotas(request))
   },
   failed: ({ entries }, error) => ({ entries: entries.map(({ entity }) => ({ ...error, entity })) }),
 })

@@ -10,14 +10,14 @@ import { requireOnCluster } from '../authorization.ts'
 import { handler } from '../handler.ts'
 
 export const describeUserScramCredentials = handler(DescribeUserScramCredentials, {
-  answer(broker, { users }, context) {
+  handle(broker, { users }, context) {
     requireOnCluster(context, 'DESCRIBE')
     const stored = new Map<string, { mechanism: number; iterations: number }[]>()
     for (const { name, mechanism, iterations } of broker.image.scramCredentials.values())
       stored.set(name, [...(stored.get(name) ?? []), { mechanism: SCRAM[mechanism].number, iterations }])
-    const asked = users?.map(({ name }) => name) ?? []
-    const twice = duplicatesOf(asked)
-    const results = [...new Set(asked.length === 0 ? stored.keys() : asked)].map(user => {
+    const requested = users?.map(({ name }) => name) ?? []
+    const twice = duplicatesOf(requested)
+    const results = [...new Set(requested.length === 0 ? stored.keys() : requested)].map(user => {
       const refuse = (errorCode: number, errorMessage: string) => ({ user, errorCode, errorMessage, credentialInfos: [] })
       if (twice.has(user))
         return refuse(DUPLICATE_RESOURCE, `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`)

@@ -5,9 +5,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { handler } from '../handler.ts'
 
 export const alterUserScramCredentials = handler(AlterUserScramCredentials, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
-    return broker.agreed(broker.controller.alterUserScramCredentials(request))
+    return broker.afterApplied(broker.controller.alterUserScramCredentials(request))
   },
   failed: ({ deletions, upsertions }, error) => ({
     results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map(user => ({ user, ...error })),

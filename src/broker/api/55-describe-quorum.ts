@@ -5,9 +5,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const describeQuorum = adminHandler(DescribeQuorum, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'DESCRIBE')
-    return broker.agreed(broker.controller.describeQuorum(request))
+    return broker.afterApplied(broker.controller.describeQuorum(request))
   },
   failed: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage, topics: [], nodes: [] }),
 })

@@ -5,9 +5,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const updateFeatures = adminHandler(UpdateFeatures, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
-    return broker.agreed(broker.controller.updateFeatures(request))
+    return broker.afterApplied(broker.controller.updateFeatures(request))
   },
   failed: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage, results: [] }),
 })

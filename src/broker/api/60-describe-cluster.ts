@@ -18,7 +18,7 @@ const FIRST_LEVEL_WITH_CONTROLLERS = 15
 export type FindControllers = () => Promise<{ readonly activeId: number; readonly endpoints: readonly BrokerEndpoint[] }>
 
 export const describeCluster = handler(DescribeCluster, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const { listenerName } = context.connection
     if (request.endpointType !== BROKERS) return wrongEndpoint(request.endpointType, 'BROKER')
     const brokers = broker
@@ -46,7 +46,7 @@ export const describeCluster = handler(DescribeCluster, {
 
 export function describeControllers(find: FindControllers): AdminHandler {
   return adminHandler(DescribeCluster, {
-    async answer({ nodeId, clusterId, image }, request, context) {
+    async handle({ nodeId, clusterId, image }, request, context) {
       requireOnCluster(context, 'ALTER')
       if (request.endpointType !== CONTROLLERS) return wrongEndpoint(request.endpointType, 'CONTROLLER')
       if ((image.features.get('metadata.version') ?? FIRST_LEVEL_WITH_CONTROLLERS) < FIRST_LEVEL_WITH_CONTROLLERS)

@@ -15,9 +15,9 @@ import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 
 export const describeProducers = handler(DescribeProducers, {
-  async answer(broker, { topics }, context) {
+  async handle(broker, { topics }, context) {
     const { slices } = context
-    const answers = []
+    const responses = []
     for (const { name, partitionIndexes } of topics) {
       const refusal = refusalOf(name, context)
       const partitions = []
@@ -26,9 +26,9 @@ export const describeProducers = handler(DescribeProducers, {
         partitions.push({ partitionIndex, ...found })
         if (slices.isOver(1 + found.activeProducers.length)) await slices.next()
       }
-      answers.push({ name, partitions })
+      responses.push({ name, partitions })
     }
-    return { topics: answers }
+    return { topics: responses }
   },
   failed: ({ topics }, error) => ({
     topics: topics.map(({ name, partitionIndexes }) => ({

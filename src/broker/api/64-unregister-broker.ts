@@ -5,9 +5,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const unregisterBroker = adminHandler(UnregisterBroker, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
-    return broker.agreed(broker.controller.unregisterBroker(request))
+    return broker.afterApplied(broker.controller.unregisterBroker(request))
   },
   failed: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
 })

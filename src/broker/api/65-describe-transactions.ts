@@ -8,7 +8,7 @@ import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 
 export const describeTransactions = handler(DescribeTransactions, {
-  answer: (broker, { transactionalIds }, context) => ({
+  handle: (broker, { transactionalIds }, context) => ({
     transactionStates: transactionalIds.map(transactionalId => {
       const found = find(broker, transactionalId, context)
       return typeof found === 'number' ? refused(transactionalId, found) : shown(found, context)

@@ -11,7 +11,7 @@ import { handler, type RequestContext } from '../handler.ts'
 const OTHER_STATES: readonly string[] = ['Dead', 'PrepareEpochFence']
 
 export const listTransactions = handler(ListTransactions, {
-  async answer({ transactions, env }, { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }, context) {
+  async handle({ transactions, env }, { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }, context) {
     const listed = transactions?.list() ?? []
     if (typeof listed === 'number') return refused(listed)
     const isKnown = (state: string) => (STATUSES as readonly string[]).includes(state) || OTHER_STATES.includes(state)

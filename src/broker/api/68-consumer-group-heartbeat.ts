@@ -4,7 +4,7 @@
 // - a member may only name topics that it may describe, and a regular expression finds only those
 
 import { isQuick } from '../../config/config.ts'
-import { type PartitionsAnswer, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
+import { type AssignmentResponse, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
 import { LEAVES, LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/assigned/types.ts'
 import type { HeartbeatRequest, ResolvedExpression } from '../../coordinators/group/consumer/types.ts'
 import { clientHostOf } from '../../coordinators/group/coordinator.ts'
@@ -25,9 +25,9 @@ import { handler, type RequestContext } from '../handler.ts'
 const FIRST_VERSION_WITH_OWN_IDS = 1
 
 export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const { groups, env } = broker
-    const refusal = whyNot(broker, request, context)
+    const refusal = validate(broker, request, context)
     if (refusal !== undefined) return refusedHeartbeat(refusal)
     const resolved = await resolve(broker, request, context)
     if ('errorCode' in resolved) return refusedHeartbeat(resolved)
@@ -43,17 +43,17 @@ export const consumerGroupHeartbeat = handler(ConsumerGroupHeartbeat, {
       mayHaveMissedAnswer,
     } as const
     const askedAt = env.clock.now()
-    const answer = await groups.ask<PartitionsAnswer>(body.groupId, {
+    const response = await groups.ask<AssignmentResponse>(body.groupId, {
       decide: (shard, token, at) => shard.heartbeat({ request: token, heartbeat }, at),
       isHeartbeat: true,
       refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: null }),
     })
-    return groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id, softwareName: context.session.software?.name })
+    return groups.paced(heartbeat, response, { askedAt, connectionId: connection.id, softwareName: context.session.software?.name })
   },
   failed: (_request, refusal) => refusedHeartbeat(refusal),
 })
 
-function whyNot({ groups, config }: Broker, request: HeartbeatRequest, context: RequestContext): Refusal | undefined {
+function validate({ groups, config }: Broker, request: HeartbeatRequest, context: RequestContext): Refusal | undefined {
   const refused = (errorCode: number) => ({ errorCode, errorMessage: null })
   if (!groups.allowsConsumerProtocol) return refused(UNSUPPORTED_VERSION)
   if (!context.may('READ', 'GROUP', request.groupId)) return refused(GROUP_AUTHORIZATION_FAILED)
@@ -107,12 +107,12 @@ async function resolve(broker: Broker, request: HeartbeatRequest, context: Reque
     if (!('errorCode' in topicNames)) resolved.set(expression, { topicNames, version, timestampMs })
     else if (expression === request.subscribedTopicRegex) return topicNames
   }
-  if (resolved.size > 0 && !isQuick(broker.config) && bringsExpression(broker, request)) resolved.delete(request.subscribedTopicRegex!)
+  if (resolved.size > 0 && !isQuick(broker.config) && changesExpression(broker, request)) resolved.delete(request.subscribedTopicRegex!)
   return resolved
 }
 
 /** Whether this heartbeat changes the member's regex. Kafka resolves a new regex only after responding, and timing=kafka imitates that. */
-function bringsExpression({ groups }: Broker, request: HeartbeatRequest): boolean {
+function changesExpression({ groups }: Broker, request: HeartbeatRequest): boolean {
   const before = groups.read(request.groupId, { read: shard => shard.assigned.consumers.expressionOf(request), refused: () => '' })
   return request.subscribedTopicRegex !== null && request.subscribedTopicRegex !== before
 }

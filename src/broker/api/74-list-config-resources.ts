@@ -10,7 +10,7 @@ import { handler } from '../handler.ts'
 const CLIENT_METRICS = 16
 
 export const listConfigResources = handler(ListConfigResources, {
-  answer(broker, { resourceTypes }, context) {
+  handle(broker, { resourceTypes }, context) {
     requireOnCluster(context, 'DESCRIBE_CONFIGS')
     const { version, connection } = context
     const brokers = broker.liveEndpoints(connection.listenerName).map(({ nodeId }) => String(nodeId))
@@ -26,8 +26,10 @@ export const listConfigResources = handler(ListConfigResources, {
       )
     }
     if (resourceTypes.some(type => !names.has(type))) return { errorCode: UNSUPPORTED_VERSION, configResources: [] }
-    const asked = resourceTypes.length === 0 ? [...names.keys()] : [...new Set(resourceTypes)]
-    const configResources = asked.flatMap(resourceType => names.get(resourceType)!.map(resourceName => ({ resourceName, resourceType })))
+    const requested = resourceTypes.length === 0 ? [...names.keys()] : [...new Set(resourceTypes)]
+    const configResources = requested.flatMap(resourceType =>
+      names.get(resourceType)!.map(resourceName => ({ resourceName, resourceType })),
+    )
     return { errorCode: NONE, configResources }
   },
   failed: (_request, { errorCode }) => ({ errorCode, configResources: [] }),

@@ -23,10 +23,10 @@ import { leadersOf, viewOf } from '../partition-view.ts'
 
 type Request = RequestOf<typeof DescribeTopicPartitions>
 type Response = ResponseOf<typeof DescribeTopicPartitions>
-type TopicAnswer = NonNullable<Response['topics']>[number]
+type TopicResponse = NonNullable<Response['topics']>[number]
 
 export const describeTopicPartitions = handler(DescribeTopicPartitions, {
-  answer: (broker, request, context) =>
+  handle: (broker, request, context) =>
     broker.departures.withLiveLeaders(
       context.session,
       () => pageOf(broker, request, context),
@@ -45,25 +45,25 @@ async function pageOf(broker: Broker, { topics, responsePartitionLimit, cursor }
   const from = cursor?.topicName ?? ''
   const names = [...new Set(all ? broker.image.topics.keys() : topics.map(({ name }) => name))].filter(name => name >= from).sort()
   let left = Math.max(1, Math.min(responsePartitionLimit, broker.config['max.request.partition.size.limit']))
-  const answers: TopicAnswer[] = []
+  const responses: TopicResponse[] = []
   for (const name of names) {
     if (slices.isOver()) await slices.next()
     if (!(all ? context.maySilently('DESCRIBE', 'TOPIC', name) : context.may('DESCRIBE', 'TOPIC', name))) {
-      if (!all) answers.push({ ...failure(name, TOPIC_AUTHORIZATION_FAILED), isInternal: false })
+      if (!all) responses.push({ ...failure(name, TOPIC_AUTHORIZATION_FAILED), isInternal: false })
       continue
     }
-    if (left === 0) return { topics: answers, nextCursor: { topicName: name, partitionIndex: 0 } }
+    if (left === 0) return { topics: responses, nextCursor: { topicName: name, partitionIndex: 0 } }
     const topic = broker.image.topics.get(name)
     if (topic === undefined) {
       const errorCode = topicNameError(name) === undefined ? UNKNOWN_TOPIC_OR_PARTITION : INVALID_TOPIC_EXCEPTION
-      answers.push({ ...failure(name, errorCode), topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', name) })
+      responses.push({ ...failure(name, errorCode), topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', name) })
       continue
     }
     const first = name === cursor?.topicName ? cursor.partitionIndex : 0
     const page = topic.partitions.slice(first, first + left)
     left -= page.length
     if (slices.isOver(page.length)) await slices.next()
-    answers.push({
+    responses.push({
       errorCode: NONE,
       name,
       topicId: topic.topicId,
@@ -77,11 +77,11 @@ async function pageOf(broker: Broker, { topics, responsePartitionLimit, cursor }
       topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', name),
     })
     const next = first + page.length
-    if (next < topic.partitions.length) return { topics: answers, nextCursor: { topicName: name, partitionIndex: next } }
+    if (next < topic.partitions.length) return { topics: responses, nextCursor: { topicName: name, partitionIndex: next } }
   }
-  return { topics: answers, nextCursor: null }
+  return { topics: responses, nextCursor: null }
 }
 
-function failure(name: string, errorCode: number): TopicAnswer {
+function failure(name: string, errorCode: number): TopicResponse {
   return { errorCode, name, topicId: ZERO_UUID, isInternal: isInternalTopic(name), partitions: [] }
 }

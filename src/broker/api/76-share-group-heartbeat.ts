@@ -3,7 +3,7 @@
 // - a member may only name topics that it may describe
 // - the first heartbeat in the cluster creates __share_group_state
 
-import { type PartitionsAnswer, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
+import { type AssignmentResponse, refusedHeartbeat } from '../../coordinators/group/assigned/answers.ts'
 import { LEAVES, type Refusal } from '../../coordinators/group/assigned/types.ts'
 import { clientHostOf } from '../../coordinators/group/coordinator.ts'
 import type { ShareHeartbeatRequest } from '../../coordinators/group/share-group/heartbeat.ts'
@@ -15,25 +15,25 @@ import { handler, type RequestContext } from '../handler.ts'
 import { isMemberId } from '../share-delivery/share-sessions.ts'
 
 export const shareGroupHeartbeat = handler(ShareGroupHeartbeat, {
-  async answer(broker, body, context) {
-    const refusal = whyNot(broker, body, context)
+  async handle(broker, body, context) {
+    const refusal = validate(broker, body, context)
     if (refusal !== undefined) return refusedHeartbeat(refusal)
     if (!broker.image.topics.has(SHARE_TOPIC)) await broker.topicCreation.make([{ name: SHARE_TOPIC }])
     const { clientId, connection } = context
     const mayHaveMissedAnswer = broker.groups.mayHaveMissedAnswer(body, connection.id)
     const heartbeat = { kind: 'share', body, clientId, clientHost: clientHostOf(connection.clientHost), mayHaveMissedAnswer } as const
     const askedAt = broker.env.clock.now()
-    const answer = await broker.groups.ask<PartitionsAnswer>(body.groupId, {
+    const response = await broker.groups.ask<AssignmentResponse>(body.groupId, {
       decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
       isHeartbeat: true,
       refused: errorCode => refusedHeartbeat({ errorCode, errorMessage: null }),
     })
-    return broker.groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id })
+    return broker.groups.paced(heartbeat, response, { askedAt, connectionId: connection.id })
   },
   failed: (_request, refusal) => refusedHeartbeat(refusal),
 })
 
-function whyNot({ shares }: Broker, request: ShareHeartbeatRequest, context: RequestContext): Refusal | undefined {
+function validate({ shares }: Broker, request: ShareHeartbeatRequest, context: RequestContext): Refusal | undefined {
   const refused = (errorCode: number) => ({ errorCode, errorMessage: null })
   const invalid = (problem: string) => ({ errorCode: INVALID_REQUEST, errorMessage: problem })
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames: names } = request

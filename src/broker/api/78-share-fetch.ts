@@ -20,20 +20,20 @@ import type { Broker } from '../broker.ts'
 import { limitsOf, park } from '../fetch/park.ts'
 import { CloseConnection, handler, type RequestContext } from '../handler.ts'
 import { isLedElsewhere } from '../partition-view.ts'
-import { type Acknowledged, acknowledgeAll } from '../share-delivery/acknowledgements.ts'
+import { type AcknowledgeResult, acknowledgeAll } from '../share-delivery/acknowledgements.ts'
 import { leadersElsewhere } from '../share-delivery/leaders.ts'
 import { readShares, type ShareRead } from '../share-delivery/share-reading.ts'
 import { CLOSES, isMemberId, OPENS, type ShareMemberId, type ShareSessions, type ShareTarget } from '../share-delivery/share-sessions.ts'
 
 type Request = RequestOf<typeof ShareFetch>
 type Response = ResponseOf<typeof ShareFetch>
-type PartitionAnswer = Response['responses'][number]['partitions'][number]
+type PartitionResponse = Response['responses'][number]['partitions'][number]
 
 /** The value of `shareAcquireMode` that makes maxRecords a strict limit (KIP-1206). */
 const RECORD_LIMIT = 1
 
 export const shareFetch = handler(ShareFetch, {
-  async answer(broker, request, context) {
+  async handle(broker, request, context) {
     const { shares } = broker
     const { groupId, memberId, shareSessionEpoch: epoch, topics } = request
     if (shares === undefined) return refused(UNSUPPORTED_VERSION)
@@ -117,15 +117,15 @@ function compose(
     readonly request: Request
     readonly member: ShareMemberId
     readonly targets: readonly ShareTarget[]
-    readonly verdicts: readonly Acknowledged[]
+    readonly verdicts: readonly AcknowledgeResult[]
     readonly found: readonly ShareRead[]
   },
   { connection }: RequestContext,
 ): Response {
-  const answers = new Map<Uuid, Map<number, PartitionAnswer>>()
-  const add = ({ topicId, partition }: ShareTarget, fields: Partial<PartitionAnswer>) => {
-    const ofTopic = answers.get(topicId) ?? new Map<number, PartitionAnswer>()
-    answers.set(topicId, ofTopic.set(partition, { ...NOTHING, ...ofTopic.get(partition), ...fields, partitionIndex: partition }))
+  const responses = new Map<Uuid, Map<number, PartitionResponse>>()
+  const add = ({ topicId, partition }: ShareTarget, fields: Partial<PartitionResponse>) => {
+    const ofTopic = responses.get(topicId) ?? new Map<number, PartitionResponse>()
+    responses.set(topicId, ofTopic.set(partition, { ...NOTHING, ...ofTopic.get(partition), ...fields, partitionIndex: partition }))
   }
   const leaders = leadersElsewhere(broker, connection.listenerName)
   if (o.request.shareSessionEpoch === OPENS) for (const target of o.targets) add(target, {})
@@ -139,7 +139,7 @@ function compose(
     errorCode: NONE,
     errorMessage: null,
     acquisitionLockTimeoutMs: broker.shares!.settingsOf(o.member.groupId).lockMs,
-    responses: [...answers].map(([topicId, partitions]) => ({ topicId, partitions: [...partitions.values()] })),
+    responses: [...responses].map(([topicId, partitions]) => ({ topicId, partitions: [...partitions.values()] })),
     nodeEndpoints: leaders.endpoints(),
   }
 }

@@ -11,7 +11,7 @@ import { CLOSES, isMemberId } from '../share-delivery/share-sessions.ts'
 type Response = ResponseOf<typeof ShareAcknowledge>
 
 export const shareAcknowledge = handler(ShareAcknowledge, {
-  async answer(broker, { groupId, memberId, shareSessionEpoch: epoch, topics, isRenewAck }, context) {
+  async handle(broker, { groupId, memberId, shareSessionEpoch: epoch, topics, isRenewAck }, context) {
     const { shares } = broker
     if (shares === undefined) return refused(UNSUPPORTED_VERSION)
     if (groupId === null) return refused(INVALID_REQUEST, 'Invalid group id in the request.')

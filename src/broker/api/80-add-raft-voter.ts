@@ -5,9 +5,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const addRaftVoter = adminHandler(AddRaftVoter, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
-    return broker.agreed(broker.controller.addVoter(request))
+    return broker.afterApplied(broker.controller.addVoter(request))
   },
   failed: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
 })

@@ -4,9 +4,9 @@ import { requireOnCluster } from '../authorization.ts'
 import { adminHandler } from '../handler.ts'
 
 export const removeRaftVoter = adminHandler(RemoveRaftVoter, {
-  answer(broker, request, context) {
+  handle(broker, request, context) {
     requireOnCluster(context, 'ALTER')
-    return broker.agreed(broker.controller.removeVoter(request))
+    return broker.afterApplied(broker.controller.removeVoter(request))
   },
   failed: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
 })

@@ -12,7 +12,7 @@
 import { isQuick } from '../../config/config.ts'
 import { LEAVES_FOR_A_WHILE, type Refusal } from '../../coordinators/group/assigned/types.ts'
 import { clientHostOf } from '../../coordinators/group/coordinator.ts'
-import { inputsOf, internalTopicsOf, type StreamsAnswer, type StreamsRequest } from '../../coordinators/group/streams/group.ts'
+import { inputsOf, internalTopicsOf, type StreamsRequest, type StreamsResponse } from '../../coordinators/group/streams/group.ts'
 import { refusedStreamsHeartbeat } from '../../coordinators/group/streams/heartbeat.ts'
 import { refusedStreamsReply, type StreamsReply } from '../../coordinators/group/streams/streams-groups.ts'
 import { type InternalTopic, STATUS } from '../../coordinators/group/streams/topology.ts'
@@ -34,31 +34,31 @@ import { handler, type RequestContext } from '../handler.ts'
 const SHOWN_FAILURES = 3
 
 export const streamsGroupHeartbeat = handler(StreamsGroupHeartbeat, {
-  async answer(broker, body, context) {
-    const refusal = whyNot(broker, body, context)
+  async handle(broker, body, context) {
+    const refusal = validate(broker, body, context)
     if (refusal !== undefined) return refusedStreamsHeartbeat(refusal)
-    const reply = await ask(broker, body, context)
+    const reply = await sendHeartbeat(broker, body, context)
     if (reply.missing.length === 0) return reply.answer
     const problem = await create(broker, reply.missing, context)
     if (problem !== undefined) return withProblem(reply.answer, problem)
-    return body.memberEpoch === 0 && isQuick(broker.config) ? (await ask(broker, body, context)).answer : reply.answer
+    return body.memberEpoch === 0 && isQuick(broker.config) ? (await sendHeartbeat(broker, body, context)).answer : reply.answer
   },
   failed: (_request, refusal) => refusedStreamsHeartbeat(refusal),
 })
 
-async function ask(
+async function sendHeartbeat(
   { groups, env }: Broker,
   body: StreamsRequest,
   { clientId, connection, version }: RequestContext,
 ): Promise<StreamsReply> {
   const heartbeat = { kind: 'streams', body, clientId, clientHost: clientHostOf(connection.clientHost), apiVersion: version } as const
   const askedAt = env.clock.now()
-  const { answer, missing } = await groups.ask<StreamsReply>(body.groupId, {
+  const { answer: response, missing } = await groups.ask<StreamsReply>(body.groupId, {
     decide: (shard, request, at) => shard.heartbeat({ request, heartbeat }, at),
     isHeartbeat: true,
     refused: errorCode => refusedStreamsReply({ errorCode, errorMessage: null }),
   })
-  return { answer: groups.paced(heartbeat, answer, { askedAt, connectionId: connection.id }), missing }
+  return { answer: groups.paced(heartbeat, response, { askedAt, connectionId: connection.id }), missing }
 }
 
 /** Creates internal topics, and waits for them. @returns the reason if some cannot be created */
@@ -73,14 +73,14 @@ async function create({ topicCreation }: Broker, topics: readonly InternalTopic[
   return `${refused.length} could not be created. ${shown.join(' ')}`
 }
 
-function withProblem(answer: StreamsAnswer, problem: string): StreamsAnswer {
-  const status = (answer.status ?? []).map(each =>
+function withProblem(response: StreamsResponse, problem: string): StreamsResponse {
+  const status = (response.status ?? []).map(each =>
     each.statusCode === STATUS.missingInternalTopics ? { ...each, statusDetail: `${each.statusDetail}; ${problem}` } : each,
   )
-  return { ...answer, status }
+  return { ...response, status }
 }
 
-function whyNot({ groups }: Broker, request: StreamsRequest, context: RequestContext): Refusal | undefined {
+function validate({ groups }: Broker, request: StreamsRequest, context: RequestContext): Refusal | undefined {
   const refused = (errorCode: number) => ({ errorCode, errorMessage: null })
   if (!groups.allowsStreamsGroups) return refused(UNSUPPORTED_VERSION)
   if (!context.may('READ', 'GROUP', request.groupId)) return refused(GROUP_AUTHORIZATION_FAILED)

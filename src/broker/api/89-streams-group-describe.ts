@@ -4,12 +4,12 @@
 import type { DescribedStreamsGroup } from '../../coordinators/group/streams/describe.ts'
 import { StreamsGroupDescribe } from '../../protocol/api/89-streams-group-describe.ts'
 import { GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, INVALID_GROUP_ID, UNSUPPORTED_VERSION } from '../../protocol/errors.ts'
-import { describeEach, undescribed, unlessHidden } from '../authorization.ts'
+import { describeEach, groupWithError, unlessHidden } from '../authorization.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 
 export const streamsGroupDescribe = handler(StreamsGroupDescribe, {
-  answer: (broker, request, context) =>
+  handle: (broker, request, context) =>
     describeEach(request, context, groupId =>
       describe(broker, { groupId, isComplete: request.includeTopologyDescription === true }, context),
     ),
@@ -20,24 +20,24 @@ export const streamsGroupDescribe = handler(StreamsGroupDescribe, {
 
 const NOTHING = { topology: null, assignorName: null }
 
-function refused(...reason: Parameters<typeof undescribed>): DescribedStreamsGroup {
-  return { ...undescribed(...reason), ...NOTHING }
+function refused(...reason: Parameters<typeof groupWithError>): DescribedStreamsGroup {
+  return { ...groupWithError(...reason), ...NOTHING }
 }
 
-interface Question {
+interface Query {
   readonly groupId: string
   /** True if the client requested the topology description. */
   readonly isComplete: boolean
 }
 
-function describe({ groups }: Broker, { groupId, isComplete }: Question, context: RequestContext): DescribedStreamsGroup {
+function describe({ groups }: Broker, { groupId, isComplete }: Query, context: RequestContext): DescribedStreamsGroup {
   if (!groups.allowsStreamsGroups) return refused(groupId, UNSUPPORTED_VERSION)
   if (!context.may('DESCRIBE', 'GROUP', groupId)) return refused(groupId, GROUP_AUTHORIZATION_FAILED)
   if (groupId === '') return refused(groupId, INVALID_GROUP_ID)
   const group = groups.read<DescribedStreamsGroup>(groupId, {
     read: shard => {
-      const trouble = shard.has(groupId) ? 'is not a streams group' : 'not found'
-      return shard.assigned.streams.describe(groupId, isComplete) ?? refused(groupId, GROUP_ID_NOT_FOUND, `Group ${groupId} ${trouble}.`)
+      const problem = shard.has(groupId) ? 'is not a streams group' : 'not found'
+      return shard.assigned.streams.describe(groupId, isComplete) ?? refused(groupId, GROUP_ID_NOT_FOUND, `Group ${groupId} ${problem}.`)
     },
     refused: errorCode => refused(groupId, errorCode),
   })

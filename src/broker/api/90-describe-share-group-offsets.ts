@@ -9,20 +9,20 @@ import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
 import { shareOffsets, startedTopics } from '../share-delivery/offsets.ts'
 
-type Question = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number]
-type GroupAnswer = ResponseOf<typeof DescribeShareGroupOffsets>['groups'][number]
-type TopicAnswer = GroupAnswer['topics'][number]
+type Query = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number]
+type GroupResponse = ResponseOf<typeof DescribeShareGroupOffsets>['groups'][number]
+type TopicResponse = GroupResponse['topics'][number]
 
 export const describeShareGroupOffsets = handler(DescribeShareGroupOffsets, {
-  answer: async (broker, { groups }, context) => ({ groups: await Promise.all(groups.map(group => describe(broker, group, context))) }),
+  handle: async (broker, { groups }, context) => ({ groups: await Promise.all(groups.map(group => describe(broker, group, context))) }),
   failed: ({ groups }, { errorCode }) => ({ groups: groups.map(({ groupId }) => refused(groupId, errorCode)) }),
 })
 
-function refused(groupId: string, errorCode: number): GroupAnswer {
+function refused(groupId: string, errorCode: number): GroupResponse {
   return { groupId, topics: [], errorCode, errorMessage: errorMessage(errorCode) }
 }
 
-async function describe(broker: Broker, { groupId, topics }: Question, context: RequestContext): Promise<GroupAnswer> {
+async function describe(broker: Broker, { groupId, topics }: Query, context: RequestContext): Promise<GroupResponse> {
   if (broker.shares === undefined) return refused(groupId, UNSUPPORTED_VERSION)
   if (!context.may('DESCRIBE', 'GROUP', groupId)) return refused(groupId, GROUP_AUTHORIZATION_FAILED)
   const started = startedTopics(broker, groupId)
@@ -30,9 +30,9 @@ async function describe(broker: Broker, { groupId, topics }: Question, context: 
   const mayDescribe = ({ topicName }: { readonly topicName: string }) => context.may('DESCRIBE', 'TOPIC', topicName)
   const all = [...started.values()].map(({ name: topicName, partitions }) => ({ topicName, partitions }))
   const wanted = topics ?? all.filter(mayDescribe)
-  const answers = await Promise.all(wanted.filter(mayDescribe).map(topic => describeTopic(broker, groupId, topic)))
+  const responses = await Promise.all(wanted.filter(mayDescribe).map(topic => describeTopic(broker, groupId, topic)))
   const hidden = wanted.filter(topic => !mayDescribe(topic)).map(topic => unknown(topic, TOPIC_AUTHORIZATION_FAILED))
-  return { groupId, topics: [...answers, ...hidden], errorCode: NONE, errorMessage: null }
+  return { groupId, topics: [...responses, ...hidden], errorCode: NONE, errorMessage: null }
 }
 
 interface Wanted {
@@ -40,13 +40,13 @@ interface Wanted {
   readonly partitions: readonly number[]
 }
 
-function unknown({ topicName, partitions }: Wanted, errorCode: number): TopicAnswer {
+function unknown({ topicName, partitions }: Wanted, errorCode: number): TopicResponse {
   const message = errorCode === NONE ? null : errorMessage(errorCode)
   const nothing = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode, errorMessage: message }
   return { topicName, topicId: ZERO_UUID, partitions: partitions.map(partitionIndex => ({ ...nothing, partitionIndex })) }
 }
 
-async function describeTopic(broker: Broker, groupId: string, topic: Wanted): Promise<TopicAnswer> {
+async function describeTopic(broker: Broker, groupId: string, topic: Wanted): Promise<TopicResponse> {
   const { topicName, partitions } = topic
   const topicId = broker.image.topics.get(topicName)?.topicId
   if (topicId === undefined) return unknown(topic, NONE)

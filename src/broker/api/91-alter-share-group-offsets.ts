@@ -15,7 +15,7 @@ import { handler } from '../handler.ts'
 import { refusedChange } from '../share-delivery/offsets.ts'
 
 export const alterShareGroupOffsets = handler(AlterShareGroupOffsets, {
-  async answer({ groups, shares, image, topicCreation }, { groupId, topics }, context) {
+  async handle({ groups, shares, image, topicCreation }, { groupId, topics }, context) {
     if (shares === undefined) return refusedChange(UNSUPPORTED_VERSION)
     if (!context.may('READ', 'GROUP', groupId)) return refusedChange(GROUP_AUTHORIZATION_FAILED)
     if (groupId === '') return refusedChange(INVALID_GROUP_ID)
@@ -49,7 +49,7 @@ export const alterShareGroupOffsets = handler(AlterShareGroupOffsets, {
     })
     if (errorCode !== NONE) return refusedChange(errorCode)
     if (!image.topics.has(SHARE_TOPIC)) await topicCreation.make([{ name: SHARE_TOPIC }])
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       judged.map(async ({ topicName, topicId, all, good }) => {
         const set = await shares.states.askWithRetries(
           good.map(({ partitionIndex: partition, startOffset }) => ({
@@ -65,7 +65,7 @@ export const alterShareGroupOffsets = handler(AlterShareGroupOffsets, {
         return { topicName, topicId, partitions }
       }),
     )
-    return { errorCode: NONE, errorMessage: null, responses: answers }
+    return { errorCode: NONE, errorMessage: null, responses }
   },
   failed: (_request, { errorCode, errorMessage: message }) => refusedChange(errorCode, message),
 })

@@ -15,7 +15,7 @@ import { handler } from '../handler.ts'
 import { deleteOf, refusedChange, startedTopics } from '../share-delivery/offsets.ts'
 
 export const deleteShareGroupOffsets = handler(DeleteShareGroupOffsets, {
-  async answer(broker, { groupId, topics }, context) {
+  async handle(broker, { groupId, topics }, context) {
     const { groups, shares, image } = broker
     if (shares === undefined) return refusedChange(UNSUPPORTED_VERSION)
     if (!context.may('DELETE', 'GROUP', groupId)) return refusedChange(GROUP_AUTHORIZATION_FAILED)

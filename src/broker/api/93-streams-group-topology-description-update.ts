@@ -10,7 +10,7 @@ import { handler } from '../handler.ts'
 const NODE_TYPE = { source: 1, processor: 2, sink: 3 } as const
 
 export const streamsGroupTopologyDescriptionUpdate = handler(StreamsGroupTopologyDescriptionUpdate, {
-  async answer({ groups }, body, context) {
+  async handle({ groups }, body, context) {
     if (!groups.allowsStreamsGroups) return refused(UNSUPPORTED_VERSION)
     if (!context.may('READ', 'GROUP', body.groupId)) return refused(GROUP_AUTHORIZATION_FAILED)
     const problem = problemOf(body)

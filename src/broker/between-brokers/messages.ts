@@ -9,16 +9,16 @@ import type { Lane } from '../../net/rpc/peers.ts'
 import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
 import { WriteTxnMarkers } from '../../protocol/api/27-write-txn-markers.ts'
 import type { Broker } from '../broker.ts'
-import { BUDGET_ORDER, carryOut } from '../disk-budget/orders.ts'
-import { answerPositions, GROUP_POSITIONS } from '../disk-budget/positions.ts'
-import { ARCHIVE_MESSAGE, answerArchive, type BrokerArchive } from '../maintenance/archive.ts'
+import { BUDGET_REQUEST, handleBudgetRequest } from '../disk-budget/budget-requests.ts'
+import { GROUP_POSITIONS, handlePositions } from '../disk-budget/positions.ts'
+import { ARCHIVE_MESSAGE, type BrokerArchive, handleArchiveMessage } from '../maintenance/archive.ts'
 import { DEAD_LETTERS } from '../share-delivery/dead-letters.ts'
-import { answerLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-offsets.ts'
-import { answerLocalStart, LOCAL_START } from '../tiering/local-start.ts'
-import { answerUnreadable, UNREADABLE } from '../tiering/unreadable.ts'
+import { handleLatestOffsets, LATEST_OFFSETS } from '../share-delivery/latest-offsets.ts'
+import { handleLocalStart, LOCAL_START } from '../tiering/local-start.ts'
+import { handleUnreadable, UNREADABLE } from '../tiering/unreadable.ts'
 import { writeMarkers } from '../transactions/markers.ts'
 import { END_ORPHAN, endOrphan, FIND_TRANSACTION, findTransaction } from '../transactions/orphans.ts'
-import { answerOffer, OFFERED_RECORDS } from './offered-records.ts'
+import { handleOffer, OFFERED_RECORDS } from './offered-records.ts'
 
 /**
  * The components that handle inter-broker requests. The coordinators are always set here, because a request can arrive before this broker
@@ -38,7 +38,7 @@ export interface BrokerMessage<Request, Response> {
   /** Which connection to the peer is used. Messages with records use `data`, so that they do not delay heartbeats. */
   readonly lane: Lane
   readonly codec: MessageCodec<Request, Response>
-  answer(parts: MessageReceivers, request: Request): Promise<Response>
+  handle(parts: MessageReceivers, request: Request): Promise<Response>
 }
 
 export const BROKER_MESSAGES = {
@@ -48,21 +48,21 @@ export const BROKER_MESSAGES = {
   /** The leader of a partition asks a transaction coordinator to add the partition to a transaction, or whether it was added. */
   addPartitions: row(10, 'control', codecOfApi(AddPartitionsToTxn, 5), ({ transactions }, request) => transactions.addBatches(request)),
   /** Reads or stores states of share groups. */
-  shareStates: row(11, 'control', SHARE_STATES, ({ shareStates }, questions) => shareStates.answer(questions)),
+  shareStates: row(11, 'control', SHARE_STATES, ({ shareStates }, requests) => shareStates.answer(requests)),
   /** Gets the high watermarks of partitions from their leader, and the lag of groups in them. */
-  latestOffsets: row(12, 'control', LATEST_OFFSETS, ({ broker }, request) => answerLatestOffsets(broker, request)),
+  latestOffsets: row(12, 'control', LATEST_OFFSETS, ({ broker }, request) => handleLatestOffsets(broker, request)),
   /** Records for the dead letter topic of a share group. */
   deadLetters: row(13, 'data', DEAD_LETTERS, ({ broker }, request) => broker.deadLetters.appendHere(request)),
   /** The committed offsets of all groups in some topics, and the start offsets of share groups. */
-  groupPositions: row(14, 'control', GROUP_POSITIONS, (parts, question) => answerPositions(parts, question)),
+  groupPositions: row(14, 'control', GROUP_POSITIONS, (parts, request) => handlePositions(parts, request)),
   /** A node with a disk budget tells a leader how much it may append, and which records it is to delete. */
-  budgetOrder: row(15, 'control', BUDGET_ORDER, ({ broker }, order) => carryOut(broker, order)),
+  budgetOrder: row(15, 'control', BUDGET_REQUEST, ({ broker }, order) => handleBudgetRequest(broker, order)),
   /** With tiered storage, a follower asks for its leader's local log start offset, and the leader epochs and producer state there. */
-  localStart: row(17, 'data', LOCAL_START, ({ broker }, question) => answerLocalStart(broker, question)),
+  localStart: row(17, 'data', LOCAL_START, ({ broker }, request) => handleLocalStart(broker, request)),
   /** A leader that cannot read remote records asks whether another replica can. */
-  unreadable: row(18, 'control', UNREADABLE, ({ broker, archive }, question) => answerUnreadable(broker, archive, question)),
+  unreadable: row(18, 'control', UNREADABLE, ({ broker, archive }, request) => handleUnreadable(broker, archive, request)),
   /** After a split brain of the metadata quorum, a replica from the losing side offers the leader the records that only it has. */
-  offeredRecords: row(20, 'data', OFFERED_RECORDS, ({ broker }, offer) => answerOffer(broker, offer)),
+  offeredRecords: row(20, 'data', OFFERED_RECORDS, ({ broker }, offer) => handleOffer(broker, offer)),
   /** After a split brain, a replica asks its leader to end an open transaction that no coordinator knows. */
   endOrphan: row(21, 'control', END_ORPHAN, ({ broker }, orphan) => endOrphan(broker, orphan)),
   /** Before a leader ends an orphaned transaction, it asks each coordinator whether it knows the transaction. */
@@ -70,7 +70,7 @@ export const BROKER_MESSAGES = {
     findTransaction(broker, transactions, search),
   ),
   /** Coordinates the brokers while they write a backup to the archive (src/archive/writing/messages.ts). */
-  archive: row(16, 'control', ARCHIVE_MESSAGE, ({ archive }, message) => answerArchive(archive, message)),
+  archive: row(16, 'control', ARCHIVE_MESSAGE, ({ archive }, message) => handleArchiveMessage(archive, message)),
 }
 
 export type MessageName = keyof typeof BROKER_MESSAGES
@@ -81,7 +81,7 @@ function row<Request, Response>(
   number: number,
   lane: Lane,
   codec: MessageCodec<Request, Response>,
-  answer: NoInfer<BrokerMessage<Request, Response>['answer']>,
+  handle: NoInfer<BrokerMessage<Request, Response>['handle']>,
 ): BrokerMessage<Request, Response> {
-  return { number, lane, codec, answer }
+  return { number, lane, codec, handle }
 }

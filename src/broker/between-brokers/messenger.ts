@@ -26,19 +26,19 @@ export class Messenger {
   constructor(parts: MessageReceivers, network: BrokerNetwork | undefined) {
     this.#parts = parts
     this.#network = network
-    for (const { number, codec, answer } of Object.values<BrokerMessage<unknown, unknown>>(BROKER_MESSAGES))
-      network?.onRequest(number, async payload => codec.response.encode(await answer(parts, codec.request.decode(payload))))
+    for (const { number, codec, handle } of Object.values<BrokerMessage<unknown, unknown>>(BROKER_MESSAGES))
+      network?.onRequest(number, async payload => codec.response.encode(await handle(parts, codec.request.decode(payload))))
   }
 
   /** Sends a request to a broker, or handles it locally if `brokerId` is this broker. See `Broker.request`. */
-  ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined> {
-    if (brokerId !== this.#parts.broker.nodeId) return askOther(this.#network?.peers, brokerId, name, request)
-    return (BROKER_MESSAGES[name] as BrokerMessage<unknown, ResponseTo<N>>).answer(this.#parts, request)
+  request<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined> {
+    if (brokerId !== this.#parts.broker.nodeId) return requestFromPeer(this.#network?.peers, brokerId, name, request)
+    return (BROKER_MESSAGES[name] as BrokerMessage<unknown, ResponseTo<N>>).handle(this.#parts, request)
   }
 }
 
 /** Sends a request to another broker. Returns undefined without a response. @param peers  undefined in a single-node cluster */
-export async function askOther<N extends MessageName>(
+export async function requestFromPeer<N extends MessageName>(
   peers: BrokerNetwork['peers'] | undefined,
   brokerId: number,
   name: N,

@@ -24,7 +24,7 @@ const OFFER = schema('offer of records', '0', {
     replicaId: i32.tag(FIRST_OWN_TAG, '0+', -1),
   },
 })
-const ANSWER = schema('answer to an offer of records', '0', {
+const RESPONSE = schema('answer to an offer of records', '0', {
   flex: 0,
   fields: {
     errorCode: i16,
@@ -40,12 +40,12 @@ const ANSWER = schema('answer to an offer of records', '0', {
     needsReplica: bool.tag(FIRST_OWN_TAG, '0+', false),
   },
 })
-export const OFFERED_RECORDS = codecOfSchemas(OFFER, ANSWER)
+export const OFFERED_RECORDS = codecOfSchemas(OFFER, RESPONSE)
 
 export type Offer = ReturnType<typeof OFFERED_RECORDS.request.decode>
-export type OfferAnswer = ReturnType<typeof OFFERED_RECORDS.response.decode>
+export type OfferResponse = ReturnType<typeof OFFERED_RECORDS.response.decode>
 
-export async function answerOffer({ replicas }: Broker, offer: Offer): Promise<OfferAnswer> {
+export async function handleOffer({ replicas }: Broker, offer: Offer): Promise<OfferResponse> {
   const refused = {
     errorCode: REPLICA_NOT_AVAILABLE,
     epoch: -1,
@@ -70,7 +70,7 @@ export async function answerOffer({ replicas }: Broker, offer: Offer): Promise<O
   }
 }
 
-async function take(replica: LocalReplica, { offset, records }: Offer): Promise<Pick<OfferAnswer, 'sameOffset' | 'isTaken'>> {
+async function take(replica: LocalReplica, { offset, records }: Offer): Promise<Pick<OfferResponse, 'sameOffset' | 'isTaken'>> {
   const { log, leaderEpoch } = replica
   let [p, sameOffset] = [0, offset]
   for (; p + batch.BATCH_HEADER_BYTES <= records.length && sameOffset < log.logEndOffset; p += batch.batchSize(records, p)) {

@@ -104,23 +104,23 @@ export class Departures {
   async withLiveLeaders<T>(
     session: Pick<ClientSession, 'leadersCheckedAt'>,
     compose: () => T | Promise<T>,
-    leadersOf: (answer: T) => Iterable<number>,
+    leadersOf: (response: T) => Iterable<number>,
   ): Promise<T> {
     await this.newLeaders()
-    const answer = await compose()
-    if (this.#o.prober === undefined) return answer
-    const leaderIds = [...new Set(leadersOf(answer))].filter(id => id >= 0 && id !== this.#o.nodeId)
-    if (leaderIds.length === 0) return answer
+    const response = await compose()
+    if (this.#o.prober === undefined) return response
+    const leaderIds = [...new Set(leadersOf(response))].filter(id => id >= 0 && id !== this.#o.nodeId)
+    if (leaderIds.length === 0) return response
     const checkedAt = (session.leadersCheckedAt ??= new Map())
-    await new Promise<void>(waiter => this.#check({ type: 'asked', waiter, leaderIds, checkedAt }))
-    if (leaderIds.every(id => !this.#gone.has(id) && serves(id, this.#o.image()))) return answer
+    await new Promise<void>(waiter => this.#check({ type: 'requested', waiter, leaderIds, checkedAt }))
+    if (leaderIds.every(id => !this.#gone.has(id) && serves(id, this.#o.image()))) return response
     await this.newLeaders()
     return compose()
   }
 
   #check(event: Event<() => void>): void {
     for (const effect of step(this.#checks, event, this.#env.clock.now())) {
-      if (effect.type === 'answer') effect.waiter()
+      if (effect.type === 'respond') effect.waiter()
       else void this.#ping(effect.brokerId)
     }
   }
@@ -129,7 +129,7 @@ export class Departures {
     const found = await this.#o.prober!.probe(brokerId, PING_TIMEOUT_MS)
     // The ping may be the first sign of the exit: two brokers that are not voters do not always have a connection that would break.
     if (found === 'refused') this.ended(brokerId)
-    this.#check({ type: 'pingEnded', brokerId, isAnswered: typeof found === 'object' })
+    this.#check({ type: 'pingEnded', brokerId, hasResponded: typeof found === 'object' })
   }
 
   /**

@@ -38,18 +38,18 @@ interface Link<W> {
 export type CheckedAt = Map<number, number>
 
 export type Event<W> =
-  | { readonly type: 'asked'; readonly waiter: W; readonly leaderIds: Iterable<number>; readonly checkedAt: CheckedAt }
-  | { readonly type: 'pingEnded'; readonly brokerId: number; readonly isAnswered: boolean }
+  | { readonly type: 'requested'; readonly waiter: W; readonly leaderIds: Iterable<number>; readonly checkedAt: CheckedAt }
+  | { readonly type: 'pingEnded'; readonly brokerId: number; readonly hasResponded: boolean }
   | { readonly type: 'connected'; readonly brokerId: number }
 
-export type Effect<W> = { readonly type: 'ping'; readonly brokerId: number } | { readonly type: 'answer'; readonly waiter: W }
+export type Effect<W> = { readonly type: 'ping'; readonly brokerId: number } | { readonly type: 'respond'; readonly waiter: W }
 
 export function newLeaderChecks<W>(): LeaderChecks<W> {
   return { links: new Map(), waiting: new Map() }
 }
 
 export function step<W>(checks: LeaderChecks<W>, event: Event<W>, now: number): Effect<W>[] {
-  if (event.type === 'asked') return asked(checks, event, now)
+  if (event.type === 'requested') return requested(checks, event, now)
   const link = linkOf(checks, event.brokerId)
   if (event.type === 'pingEnded') return pingEnded(checks, link, event, now)
   link.slowPings = 0
@@ -57,9 +57,9 @@ export function step<W>(checks: LeaderChecks<W>, event: Event<W>, now: number): 
   return []
 }
 
-function asked<W>(
+function requested<W>(
   checks: LeaderChecks<W>,
-  { waiter, leaderIds, checkedAt }: Extract<Event<W>, { type: 'asked' }>,
+  { waiter, leaderIds, checkedAt }: Extract<Event<W>, { type: 'requested' }>,
   now: number,
 ): Effect<W>[] {
   const effects: Effect<W>[] = []
@@ -75,7 +75,7 @@ function asked<W>(
     }
     if (link.ping === undefined) effects.push(sendPing(link, brokerId, now))
   }
-  if (pingCount === 0) effects.push({ type: 'answer', waiter })
+  if (pingCount === 0) effects.push({ type: 'respond', waiter })
   else checks.waiting.set(waiter, pingCount)
   return effects
 }
@@ -83,18 +83,18 @@ function asked<W>(
 function pingEnded<W>(
   { waiting }: LeaderChecks<W>,
   link: Link<W>,
-  { brokerId, isAnswered }: Extract<Event<W>, { type: 'pingEnded' }>,
+  { brokerId, hasResponded }: Extract<Event<W>, { type: 'pingEnded' }>,
   now: number,
 ): Effect<W>[] {
   const { sentAt, waiters } = link.ping!
   link.ping = undefined
-  if (link.slowPings !== 'near') link.slowPings = isAnswered && now - sentAt <= NEAR_MS ? 'near' : link.slowPings + 1
-  if (!isAnswered) link.pausedUntil = now + PAUSE_MS
+  if (link.slowPings !== 'near') link.slowPings = hasResponded && now - sentAt <= NEAR_MS ? 'near' : link.slowPings + 1
+  if (!hasResponded) link.pausedUntil = now + PAUSE_MS
   const effects: Effect<W>[] = []
-  for (const waiter of isAnswered ? waiters : [...waiters, ...link.next.splice(0)]) {
+  for (const waiter of hasResponded ? waiters : [...waiters, ...link.next.splice(0)]) {
     const left = waiting.get(waiter)! - 1
     if (left > 0) waiting.set(waiter, left)
-    else if (waiting.delete(waiter)) effects.push({ type: 'answer', waiter })
+    else if (waiting.delete(waiter)) effects.push({ type: 'respond', waiter })
   }
   if (link.next.length > 0) effects.push(sendPing(link, brokerId, now))
   return effects

@@ -16,8 +16,8 @@ interface Held<L> extends Blockage<L> {
   readonly bytes: number
 }
 
-export function blockageOf<L extends BudgetLog>(settings: BudgetSettings, usage: Usage<L>, lacksAnswers: boolean): Blockage<L> {
-  if (lacksAnswers) return { cause: 'unknown' }
+export function blockageOf<L extends BudgetLog>(settings: BudgetSettings, usage: Usage<L>, lacksResponses: boolean): Blockage<L> {
+  if (lacksResponses) return { cause: 'unknown' }
   const files: Held<L> = { cause: 'kept', bytes: usage.strayBytes + Math.max(0, usage.ownBytes - settings.baseBytes) }
   const held = [files, ...usage.logs.flatMap(log => heldIn(log, settings))].sort((a, b) => b.bytes - a.bytes)
   const totals = new Map<FullCause, number>()

@@ -19,10 +19,10 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import { keyOf } from '../../replication/replication-world.ts'
 import type { Broker } from '../broker.ts'
 import type { CompactionTask } from '../maintenance/compaction.ts'
-import { isDeletable, type Order } from './orders.ts'
+import { type BudgetRequest, isDeletable } from './budget-requests.ts'
 import { measureOtherFiles, type OtherFiles } from './other-files.ts'
-import { type BudgetLog, type BudgetState, type Deletion, decide, isShort, oversizedOf, type Plan, type Usage } from './plan.ts'
-import { abortedEndOffset, askPositions, type Positions, readLogOf } from './positions.ts'
+import { type BudgetLog, type BudgetState, type Deletion, decide, isLowOnSpace, oversizedOf, type Plan, type Usage } from './plan.ts'
+import { abortedEndOffset, fetchPositions, type Positions, readLogOf } from './positions.ts'
 import { fullOf, reportOf } from './report.ts'
 import type { BudgetSettings } from './settings.ts'
 
@@ -70,7 +70,7 @@ export class DiskBudget {
     this.#broker = broker
     this.#store = o.store
     this.#fail = o.fail
-    this.#state = { settings: o.settings, doubtSinceMs: undefined }
+    this.#state = { settings: o.settings, waitingSinceMs: undefined }
     this.#files = new LastKnown(broker.env.clock, { ownBytes: 0, strayBytes: 0, deletedBytes: 0 }, () =>
       this.#measure(broker.replicas.all()),
     )
@@ -128,7 +128,7 @@ export class DiskBudget {
   async report(): Promise<DiskBudgetReport> {
     const { replicas, env } = this.#broker
     const open = replicas.all()
-    const [files, positions] = await Promise.all([this.#files.read(), this.#askPositions(open)])
+    const [files, positions] = await Promise.all([this.#files.read(), this.#fetchPositions(open)])
     return reportOf(this.#state.settings, this.#usage(open, files, positions), { full: this.#plan?.full, wallTime: env.clock.wallTime() })
   }
 
@@ -150,30 +150,30 @@ export class DiskBudget {
 
   #begin(): void {
     this.#dueMs = Number.POSITIVE_INFINITY
-    this.#round = this.#play().then(() => {
+    this.#round = this.#runRound().then(() => {
       this.#round = undefined
       this.#arm()
     }, this.#fail)
   }
 
-  async #play(): Promise<void> {
+  async #runRound(): Promise<void> {
     const { replicas, env, image, nodeId } = this.#broker
     const { settings } = this.#state
     const open = replicas.all()
     await Promise.all(open.map(replica => this.#dropBelowStart(replica)))
     let files = await this.#measure(open)
-    if (files.deletedBytes > 0 && isShort(settings, this.#usage(open, files, undefined))) {
+    if (files.deletedBytes > 0 && isLowOnSpace(settings, this.#usage(open, files, undefined))) {
       // Before deleting any live record, remove the files of deleted topics without waiting for file.delete.delay.ms.
       await this.#store.removeDeletedNow()
       files = await this.#measure(open)
     }
     this.#files.value = files
     const measured = this.#usage(open, files, undefined)
-    const needsSpace = isShort(settings, measured)
+    const needsSpace = isLowOnSpace(settings, measured)
     // Errors can be ignored: either the disk failed, which stops the node, or the log is being deleted.
     for (const { replica } of needsSpace ? oversizedOf(settings, measured) : [])
       await replica.log.closeSegmentBelow(replica.log.logEndOffset).catch(() => {})
-    const positions = needsSpace ? await this.#askPositions(open) : undefined
+    const positions = needsSpace ? await this.#fetchPositions(open) : undefined
     const abortedEnds = new Map<LocalReplica, number | undefined>()
     for (const replica of positions === undefined ? [] : open.filter(isDeletable))
       abortedEnds.set(replica, await abortedEndOffset(replica, positions))
@@ -181,11 +181,11 @@ export class DiskBudget {
 
     const others = [...image.brokers.values()].filter(({ brokerId, fenced }) => !fenced && brokerId !== nodeId)
     const brokerIds = [nodeId, ...others.map(({ brokerId }) => brokerId)]
-    // Segments that were just removed from a log take space until their files are deleted. Count them as used, but soon to be free.
+    // Bytes that were just removed from a log may still be on the disk. Count them as used, but soon to be free.
     const pendingDeleteBytes = open.reduce((sum, { log }) => sum + log.pendingDeleteBytes, 0)
     const usage = this.#usage(open, { ...files, strayBytes: files.strayBytes + pendingDeleteBytes }, positions, abortedEnds)
     // During startup the cleaner does not exist yet. Assume that it will free space if any log is compacted.
-    const isCompacting = needsSpace && (this.#cleaner?.hurry() ?? usage.logs.some(({ isCompacted }) => isCompacted))
+    const isCompacting = needsSpace && (this.#cleaner?.runNow() ?? usage.logs.some(({ isCompacted }) => isCompacted))
     const isCleaning = isCompacting || pendingDeleteBytes > 0
     const time = { now: env.clock.now(), wallTime: env.clock.wallTime() }
     const plan = decide(this.#state, usage, { brokerCount: brokerIds.length, isCleaning, ...time })
@@ -194,7 +194,7 @@ export class DiskBudget {
     this.#store.limitSegments(plan.segmentBytes)
     this.#logChange(plan, needsSpace)
     this.#decideIn(plan.pauseMs)
-    for (const brokerId of brokerIds) if (!this.#awaited.has(brokerId)) this.#order(brokerId, plan).catch(this.#fail)
+    for (const brokerId of brokerIds) if (!this.#awaited.has(brokerId)) this.#request(brokerId, plan).catch(this.#fail)
     // Errors can be ignored: either the disk failed, which stops the node, or the log is being deleted.
     await Promise.all(plan.localDeletions.map(({ log, endOffset }) => log.replica.log.tiers.deleteLocal(endOffset).catch(() => {})))
   }
@@ -212,8 +212,8 @@ export class DiskBudget {
     return measureOtherFiles(env.disk, directory, new Set(open.map(({ log }) => log.folderName)))
   }
 
-  #askPositions(open: readonly LocalReplica[]): Promise<Positions | undefined> {
-    return askPositions(this.#broker, open.filter(isDeletable))
+  #fetchPositions(open: readonly LocalReplica[]): Promise<Positions | undefined> {
+    return fetchPositions(this.#broker, open.filter(isDeletable))
   }
 
   #usage(
@@ -246,7 +246,7 @@ export class DiskBudget {
     return { ...files, logs }
   }
 
-  async #order(brokerId: number, plan: Plan<LocalLog>): Promise<void> {
+  async #request(brokerId: number, plan: Plan<LocalLog>): Promise<void> {
     const { deletions, grantBytes, full } = plan
     const { nodeId } = this.#broker
     const { budgetBytes, overdraftBytes, maxBatchBytes } = this.#state.settings
@@ -256,17 +256,25 @@ export class DiskBudget {
     const closings = plan.closings
       .filter(({ log }) => log.leaderId === brokerId)
       .map(({ log: { replica }, endOffset }) => ({ topicId: replica.topicId, partition: replica.partition, endOffset }))
-    const order: Order = { nodeId, grantBytes, overdraftBytes, maxBatchBytes, refusal, deletions: own.map(orderOf), closings }
+    const request: BudgetRequest = {
+      nodeId,
+      grantBytes,
+      overdraftBytes,
+      maxBatchBytes,
+      refusal,
+      deletions: own.map(requestedDeletion),
+      closings,
+    }
     this.#awaited.add(brokerId)
-    const answer = await this.#broker.ask(brokerId, 'budgetOrder', order)
+    const response = await this.#broker.request(brokerId, 'budgetOrder', request)
     this.#awaited.delete(brokerId)
-    const done = new Set(answer?.done.map(keyOf))
+    const done = new Set(response?.done.map(keyOf))
     for (const { log } of own) {
       if (done.has(keyOf(log.replica))) this.#stuck.delete(log.replica)
       else this.#stuck.add(log.replica)
     }
     const hasMissedPlan = this.#plan !== plan
-    if (answer !== undefined && (hasMissedPlan || (grantBytes > 0 && answer.leftBytes < grantBytes / 2))) this.#decideIn(RENEW_MS)
+    if (response !== undefined && (hasMissedPlan || (grantBytes > 0 && response.leftBytes < grantBytes / 2))) this.#decideIn(RENEW_MS)
   }
 
   /**
@@ -287,6 +295,6 @@ export class DiskBudget {
   }
 }
 
-function orderOf({ log: { replica }, endOffset, takesUnread }: Deletion<LocalLog>): Order['deletions'][number] {
+function requestedDeletion({ log: { replica }, endOffset, takesUnread }: Deletion<LocalLog>): BudgetRequest['deletions'][number] {
   return { topicId: replica.topicId, partition: replica.partition, endOffset, takesUnread }
 }

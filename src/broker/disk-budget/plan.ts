@@ -43,7 +43,7 @@ export interface Usage<L extends BudgetLog = BudgetLog> {
 export interface BudgetState {
   readonly settings: BudgetSettings
   /** When the budget began waiting for a coordinator, a leader or the archive (see GRACE_MS). Undefined if it is not waiting. */
-  doubtSinceMs: number | undefined
+  waitingSinceMs: number | undefined
 }
 
 /** A planned deletion of a log's records below `endOffset`. */
@@ -79,13 +79,13 @@ export interface Candidate<L> extends Deletion<L> {
 }
 
 /** How long to wait for an unresponsive coordinator or leader before deleting unread records or refusing writes. Covers an election. */
-const DOUBT_MS = 4000
+const GRACE_MS = 4000
 /** After this long, a round that waits for nothing resets `waitingSinceMs`, so that a later election gets the full GRACE_MS. */
-const OLD_DOUBT_MS = 30_000
+const GRACE_RESET_MS = 30_000
 const PAUSE_MS = { deleting: 25, full: 250, calm: 1000 }
 /** Segments are sized so that each log can have this many. Partly read segments then take at most about 1/8 of the budget. */
 const SEGMENTS_PER_LOG = 8
-const LEAST_SEGMENT_BYTES = 16 * 1024
+const MIN_SEGMENT_BYTES = 16 * 1024
 /** A file system gives whole blocks to each file and folder. */
 const BLOCK_BYTES = 4096
 
@@ -108,41 +108,41 @@ export function decide<L extends BudgetLog>(
   const { settings } = state
   const { headroomBytes, overdraftBytes, maxBatchBytes, policy } = settings
   const freeBytes = freeBytesOf(settings, usage)
-  const stored = isShort(settings, usage) ? usage.logs.filter(log => log.segments.length > 0) : []
+  const stored = isLowOnSpace(settings, usage) ? usage.logs.filter(log => log.segments.length > 0) : []
   const archived = take(archivedOf(stored), headroomBytes - freeBytes)
   const logs = stored.filter(log => log.isDeletable)
   const candidates = candidatesOf(logs, { takesUnread: policy === 'delete', wallTime })
   const read = take(candidates.read, headroomBytes - freeBytes - archived.freedBytes)
   const freedBytes = archived.freedBytes + read.freedBytes
 
-  const hasDoubt = read.taken.some(({ log }) => log.isStuck) || logs.some(({ positions }) => positions === undefined)
+  const isUncertain = read.taken.some(({ log }) => log.isStuck) || logs.some(({ positions }) => positions === undefined)
   const closings = stored.filter(isBeingArchived).map(log => ({ log, endOffset: log.segments.at(-2)!.endOffset }))
   const awaitsArchive = closings.length > 0
-  if (archived.freedBytes > 0) state.doubtSinceMs = undefined
-  if (logs.length > 0 || awaitsArchive) state.doubtSinceMs = hasDoubt || awaitsArchive ? (state.doubtSinceMs ?? now) : undefined
-  else if (now - (state.doubtSinceMs ?? now) > OLD_DOUBT_MS) state.doubtSinceMs = undefined
-  const waits = isCleaning || ((hasDoubt || awaitsArchive) && now - state.doubtSinceMs! < DOUBT_MS)
+  if (archived.freedBytes > 0) state.waitingSinceMs = undefined
+  if (logs.length > 0 || awaitsArchive) state.waitingSinceMs = isUncertain || awaitsArchive ? (state.waitingSinceMs ?? now) : undefined
+  else if (now - (state.waitingSinceMs ?? now) > GRACE_RESET_MS) state.waitingSinceMs = undefined
+  const waits = isCleaning || ((isUncertain || awaitsArchive) && now - state.waitingSinceMs! < GRACE_MS)
   const unread = take(waits ? [] : candidates.unread, headroomBytes / 2 - freeBytes - freedBytes)
 
   // Grant only half of the free bytes: leaders may still use the rest of their previous grant until this one arrives.
   const grantBytes = Math.max(0, Math.floor(freeBytes / 2 / brokerCount))
   const isFreeing = freedBytes + unread.freedBytes > 0
   const isFull = grantBytes === 0 && !isFreeing && !waits
-  const lacksAnswers = hasDoubt || unread.taken.length > 0
+  const lacksResponses = isUncertain || unread.taken.length > 0
   return {
     deletions: lastOfEachLog([...read.taken, ...unread.taken]),
     localDeletions: lastOfEachLog(archived.taken),
     closings,
     grantBytes,
-    full: isFull ? blockageOf(settings, usage, lacksAnswers) : undefined,
+    full: isFull ? blockageOf(settings, usage, lacksResponses) : undefined,
     copyBytes: freeBytes + overdraftBytes + maxBatchBytes,
     segmentBytes: segmentBytesOf(settings, usage),
-    pauseMs: isFreeing ? PAUSE_MS.deleting : grantBytes === 0 || hasDoubt || isCleaning ? PAUSE_MS.full : PAUSE_MS.calm,
+    pauseMs: isFreeing ? PAUSE_MS.deleting : grantBytes === 0 || isUncertain || isCleaning ? PAUSE_MS.full : PAUSE_MS.calm,
   }
 }
 
 /** Whether free space is low enough to start deleting records. Only then does `decide` need the groups' offsets. */
-export function isShort(settings: BudgetSettings, usage: Usage): boolean {
+export function isLowOnSpace(settings: BudgetSettings, usage: Usage): boolean {
   return freeBytesOf(settings, usage) < settings.headroomBytes
 }
 
@@ -228,5 +228,5 @@ function take<L extends BudgetLog>(
 function segmentBytesOf({ budgetBytes, marginBytes, baseBytes }: BudgetSettings, { logs }: Usage): number {
   const logCount = logs.filter(({ segments }) => segments.length > 0).length
   const share = Math.min(DISK_BUDGET.segment.size, 1 / (SEGMENTS_PER_LOG * logCount))
-  return Math.max(LEAST_SEGMENT_BYTES, Math.floor((budgetBytes - marginBytes - baseBytes) * share))
+  return Math.max(MIN_SEGMENT_BYTES, Math.floor((budgetBytes - marginBytes - baseBytes) * share))
 }

@@ -21,11 +21,11 @@ import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { type GroupPosition, type ReadLog, readEndOffset, slowestOf } from './unread.ts'
 
-const QUESTION = schema('question about the positions of groups', '0', {
+const REQUEST = schema('question about the positions of groups', '0', {
   flex: 0,
   fields: { topics: arr({ name: str, topicId: uuid }), offsetsPartitions: arr(i32), sharePartitions: arr(i32) },
 })
-const ANSWER = schema('positions of groups', '0', {
+const RESPONSE = schema('positions of groups', '0', {
   flex: 0,
   fields: {
     isComplete: bool,
@@ -33,10 +33,10 @@ const ANSWER = schema('positions of groups', '0', {
     idleGroups: arr({ groupId: str, idleMs: i64 }),
   },
 })
-export const GROUP_POSITIONS = codecOfSchemas(QUESTION, ANSWER)
+export const GROUP_POSITIONS = codecOfSchemas(REQUEST, RESPONSE)
 
-type Question = ReturnType<typeof GROUP_POSITIONS.request.decode>
-type Answer = ReturnType<typeof GROUP_POSITIONS.response.decode>
+type Request = ReturnType<typeof GROUP_POSITIONS.request.decode>
+type Response = ReturnType<typeof GROUP_POSITIONS.response.decode>
 
 /** The positions of all groups in each partition, keyed by `keyOf(partition)`. */
 export type Positions = ReadonlyMap<string, readonly GroupPosition[]>
@@ -44,11 +44,11 @@ export type Positions = ReadonlyMap<string, readonly GroupPosition[]>
 /** Clients commit this to say that they have no position. */
 const NO_OFFSET = -1
 /** Maximum number of lookups of consecutive aborted transactions, per log and round. */
-const MOST_ABORTED = 32
-const INCOMPLETE: Answer = { isComplete: false, positions: [], idleGroups: [] }
+const MAX_ABORTED_LOOKUPS = 32
+const INCOMPLETE: Response = { isComplete: false, positions: [], idleGroups: [] }
 
 /** @returns the positions in all partitions of the replicas' topics; undefined: they are not known */
-export async function askPositions(broker: Broker, replicas: readonly LocalReplica[]): Promise<Positions | undefined> {
+export async function fetchPositions(broker: Broker, replicas: readonly LocalReplica[]): Promise<Positions | undefined> {
   const topics = [...new Map(replicas.map(({ topic: name, topicId }) => [topicId, { name, topicId }])).values()]
   if (topics.length === 0) return new Map()
   const ofOffsets = broker.image.topics.get(OFFSETS_TOPIC)?.partitions ?? []
@@ -57,18 +57,18 @@ export async function askPositions(broker: Broker, replicas: readonly LocalRepli
   if (leaderIds.has(-1)) return undefined
   const { clock } = broker.env
   const dueMs = clock.now() + TIME.groupPositions.size
-  const answers: Answer[] = []
-  const asked = [...leaderIds].map(async leaderId => {
+  const responses: Response[] = []
+  const requests = [...leaderIds].map(async leaderId => {
     const led = (partitions: typeof ofOffsets) => partitions.filter(({ leader }) => leader === leaderId).map(({ partition }) => partition)
-    const answer = await broker.ask(leaderId, 'groupPositions', {
+    const response = await broker.request(leaderId, 'groupPositions', {
       topics,
       offsetsPartitions: led(ofOffsets),
       sharePartitions: led(ofShares),
     })
-    if (answer?.isComplete === true) answers.push(answer)
+    if (response?.isComplete === true) responses.push(response)
   })
-  await within(clock, TIME.groupPositions.size, Promise.all(asked))
-  return answers.length === leaderIds.size && clock.now() <= dueMs ? joined(answers) : undefined
+  await within(clock, TIME.groupPositions.size, Promise.all(requests))
+  return responses.length === leaderIds.size && clock.now() <= dueMs ? joined(responses) : undefined
 }
 
 /** Combines a replica's offsets and segments with the groups' positions, as input for the functions of unread.ts. */
@@ -99,7 +99,7 @@ export async function abortedEndOffset(replica: LocalReplica, all: Positions | u
   const readEnd = readEndOffset(read)
   let offset = readEnd
   try {
-    for (let count = 0; count < MOST_ABORTED && offset < read.lastStableOffset; count++) {
+    for (let count = 0; count < MAX_ABORTED_LOOKUPS && offset < read.lastStableOffset; count++) {
       // Look two offsets ahead, because a commit marker may come before the next aborted transaction.
       const aborted = await replica.log.abortedWithin({ startOffset: offset, endOffset: offset + 2 })
       if (aborted.length === 0) break
@@ -112,10 +112,10 @@ export async function abortedEndOffset(replica: LocalReplica, all: Positions | u
   return offset > readEnd ? offset : undefined
 }
 
-function joined(answers: readonly Answer[]): Positions {
-  const idle = new Map(answers.flatMap(({ idleGroups }) => idleGroups.map(({ groupId, idleMs }) => [groupId, idleMs])))
+function joined(responses: readonly Response[]): Positions {
+  const idle = new Map(responses.flatMap(({ idleGroups }) => idleGroups.map(({ groupId, idleMs }) => [groupId, idleMs])))
   const positions = new Map<string, GroupPosition[]>()
-  for (const { groupId, offset, ...partition } of answers.flatMap(answer => answer.positions)) {
+  for (const { groupId, offset, ...partition } of responses.flatMap(response => response.positions)) {
     const key = keyOf(partition)
     if (!positions.has(key)) positions.set(key, [])
     positions.get(key)!.push({ groupId, offset, idleMs: idle.get(groupId) ?? 0 })
@@ -124,10 +124,10 @@ function joined(answers: readonly Answer[]): Positions {
 }
 
 /** Returns the group positions that are stored in the requested partitions of __consumer_offsets and __share_group_state. */
-export async function answerPositions(
+export async function handlePositions(
   { broker, shareStates }: { readonly broker: Broker; readonly shareStates: ShareCoordinator },
-  { topics, offsetsPartitions, sharePartitions }: Question,
-): Promise<Answer> {
+  { topics, offsetsPartitions, sharePartitions }: Request,
+): Promise<Response> {
   const groupShards = certainShards(broker.groups.runtime, offsetsPartitions)
   const shareShards = certainShards(shareStates.runtime, sharePartitions)
   if (groupShards === undefined || shareShards === undefined) return INCOMPLETE
@@ -159,7 +159,7 @@ function certainShards<S extends AnyShard>(runtime: CoordinatorRuntime<S>, parti
  * Lists the committed offsets for these topics, skipping those of a deleted topic with the same name. Offsets that an early release stored
  * have no topic id, and are included.
  */
-function committedIn({ offsets }: Shard, idsByName: ReadonlyMap<string, string>): Answer['positions'] {
+function committedIn({ offsets }: Shard, idsByName: ReadonlyMap<string, string>): Response['positions'] {
   return [...new Set(offsets.groupIds())].flatMap(groupId =>
     offsets.all(groupId).flatMap(({ topic, partitions }) => {
       const topicId = idsByName.get(topic)

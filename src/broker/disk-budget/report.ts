@@ -11,7 +11,7 @@ interface NamedLog extends BudgetLog {
 }
 
 /** Maximum number of entries in each list of a report. */
-const MOST_LISTED = 20
+const MAX_LISTED = 20
 
 /** @param o.wallTime  milliseconds since 1970 */
 export function reportOf(
@@ -39,7 +39,7 @@ export function reportOf(
     arePositionsKnown: logs.every(({ positions }) => positions !== undefined),
     next: next ? [{ topic: next.log.topic, partition: next.log.partition, endOffset: next.endOffset, isRead: !next.takesUnread }] : [],
     holders: holdersOf(unreadBytes),
-    losses: usage.logs.flatMap(lossesIn).slice(0, MOST_LISTED),
+    losses: usage.logs.flatMap(lossesIn).slice(0, MAX_LISTED),
   }
 }
 
@@ -61,7 +61,7 @@ function holdersOf(unreadBytes: ReadonlyMap<NamedLog, number>): DiskBudgetReport
     const key = JSON.stringify([topic, groupId])
     holders.set(key, { groupId, topic, bytes: bytes + (holders.get(key)?.bytes ?? 0) })
   }
-  return [...holders.values()].sort((a, b) => b.bytes - a.bytes).slice(0, MOST_LISTED)
+  return [...holders.values()].sort((a, b) => b.bytes - a.bytes).slice(0, MAX_LISTED)
 }
 
 function lossesIn({ topic, partition, logStartOffset, positions = [] }: NamedLog): DiskBudgetReport['losses'] {

@@ -22,13 +22,13 @@ export interface BudgetSettings {
 }
 
 /** Upper limit for `marginBytes` and for `headroomBytes`, however large the budget is. */
-const MOST_SPARE_BYTES = 1024 ** 3
+const MAX_SPARE_BYTES = 1024 ** 3
 /** A budget must hold this many times message.max.bytes, so that `maxBatchBytes` is at least message.max.bytes. */
-const LEAST_BATCH_COUNT = 16
+const MIN_BATCH_COUNT = 16
 const MB = 1_000_000
 
 export function budgetSettings(o: Pick<BudgetSettings, 'budgetBytes' | 'baseBytes' | 'policy'>): BudgetSettings {
-  const part = ({ size }: { readonly size: number }) => Math.min(MOST_SPARE_BYTES, Math.floor(o.budgetBytes * size))
+  const part = ({ size }: { readonly size: number }) => Math.min(MAX_SPARE_BYTES, Math.floor(o.budgetBytes * size))
   const marginBytes = part(DISK_BUDGET.margin)
   const [overdraftBytes, maxBatchBytes] = [Math.floor(marginBytes / 4), Math.floor(marginBytes / 2)]
   return { ...o, marginBytes, headroomBytes: part(DISK_BUDGET.headroom), overdraftBytes, maxBatchBytes }
@@ -52,13 +52,13 @@ export async function readBudget(
   const usableBytes = Math.max(0, totalBytes - config['log.dir.free.bytes.min'])
   const budgetBytes = Math.min(wantedBytes, usableBytes)
   const baseBytes = reserveBytes === 0 ? 0 : reserveBytes + 2 * MEMORY.databaseWrites.size
-  const leastBytes = baseBytes + LEAST_BATCH_COUNT * config['message.max.bytes']
+  const leastBytes = baseBytes + MIN_BATCH_COUNT * config['message.max.bytes']
   if (budgetBytes < leastBytes) {
     const ofDisk = budgetBytes < wantedBytes ? `, and only ${sizeText(usableBytes)} of this disk can be used` : ''
     throw new ConfigError(
       'disk.budget',
       `A disk budget (--max-disk, disk.budget) of ${text} is too small: it is ${sizeText(wantedBytes)}${ofDisk}. ` +
-        `The smallest one that works is ${Math.ceil(leastBytes / MB)}MB: the node's own files and ${LEAST_BATCH_COUNT} times message.max.bytes`,
+        `The smallest one that works is ${Math.ceil(leastBytes / MB)}MB: the node's own files and ${MIN_BATCH_COUNT} times message.max.bytes`,
     )
   }
   if (budgetBytes < wantedBytes)

@@ -27,7 +27,7 @@ export interface FetchTarget {
 }
 
 /** The part of a partition's response that decides whether an incremental response must mention it. */
-export interface FetchAnswer {
+export interface PartitionSummary {
   readonly errorCode: number
   readonly highWatermark: number
   readonly logStartOffset: number
@@ -128,35 +128,39 @@ export class FetchSessions {
    * @param responses  one for each partition in `context.targets`, in the same order
    * @returns the session id, and the indexes of the partition responses to send
    */
-  finish<A extends FetchAnswer>(
+  finish<A extends PartitionSummary>(
     context: FetchContext,
-    answers: readonly A[],
+    responses: readonly A[],
     nowMs: number,
   ): { readonly sessionId: number; readonly errorCode: number; readonly sent: readonly number[] } {
     switch (context.kind) {
       case 'refused':
         return { sessionId: 0, errorCode: context.errorCode, sent: [] }
       case 'sessionless':
-        return { sessionId: 0, errorCode: NONE, sent: allOf(answers) }
+        return { sessionId: 0, errorCode: NONE, sent: allOf(responses) }
       case 'full':
-        return { sessionId: this.#open(context, answers, nowMs), errorCode: NONE, sent: allOf(answers) }
+        return { sessionId: this.#open(context, responses, nowMs), errorCode: NONE, sent: allOf(responses) }
       case 'incremental': {
         const session = context.session!
         if (session.epoch !== context.nextEpoch) return { sessionId: session.id, errorCode: INVALID_FETCH_SESSION_EPOCH, sent: [] }
-        return { sessionId: session.id, errorCode: NONE, sent: tell(session, context.targets as readonly CachedTarget[], answers) }
+        return {
+          sessionId: session.id,
+          errorCode: NONE,
+          sent: selectChanged(session, context.targets as readonly CachedTarget[], responses),
+        }
       }
     }
   }
 
   /** @returns the id of the new session; 0 when the cache is full or the request names no partition */
-  #open(context: FetchContext, answers: readonly FetchAnswer[], nowMs: number): number {
+  #open(context: FetchContext, responses: readonly PartitionSummary[], nowMs: number): number {
     const { length } = context.targets
     const bytes = context.targets.reduce((sum, target) => sum + sizeOf(target), 0)
     if (length === 0 || this.#bytes + bytes > this.#maxBytes || !this.#evictFor(length, nowMs)) return 0
     const targets = new Map<string, CachedTarget>()
     for (let i = 0; i < length; i++) {
       const target = context.targets[i]!
-      const { highWatermark, logStartOffset, errorCode } = answers[i]!
+      const { highWatermark, logStartOffset, errorCode } = responses[i]!
       targets.set(keyOf(target.topic, target.topicId, target.requested.partition), {
         topic: target.topic,
         topicId: target.topicId,
@@ -229,28 +233,28 @@ function update(session: FetchSession, request: FetchSessionRequest): number {
   return grown
 }
 
-function tell(session: FetchSession, targets: readonly CachedTarget[], answers: readonly FetchAnswer[]): number[] {
+function selectChanged(session: FetchSession, targets: readonly CachedTarget[], responses: readonly PartitionSummary[]): number[] {
   const sent: number[] = []
   for (let i = 0; i < targets.length; i++) {
     const target = targets[i]!
-    const answer = answers[i]!
-    if (!hasChanged(target, answer)) continue
-    target.highWatermark = answer.errorCode === NONE ? answer.highWatermark : -1
-    target.logStartOffset = answer.logStartOffset
+    const response = responses[i]!
+    if (!hasChanged(target, response)) continue
+    target.highWatermark = response.errorCode === NONE ? response.highWatermark : -1
+    target.logStartOffset = response.logStartOffset
     sent.push(i)
-    if (answer.recordsBytes > 0) moveToEnd(session, target)
+    if (response.recordsBytes > 0) moveToEnd(session, target)
   }
   return sent
 }
 
-function hasChanged(sent: CachedTarget, answer: FetchAnswer): boolean {
+function hasChanged(sent: CachedTarget, response: PartitionSummary): boolean {
   return (
-    answer.recordsBytes > 0 ||
-    answer.errorCode !== NONE ||
-    answer.highWatermark !== sent.highWatermark ||
-    answer.logStartOffset !== sent.logStartOffset ||
-    answer.preferredReadReplica >= 0 ||
-    answer.diverges
+    response.recordsBytes > 0 ||
+    response.errorCode !== NONE ||
+    response.highWatermark !== sent.highWatermark ||
+    response.logStartOffset !== sent.logStartOffset ||
+    response.preferredReadReplica >= 0 ||
+    response.diverges
   )
 }
 
@@ -268,8 +272,8 @@ function sizeOf(target: FetchTarget): number {
   return 256 + 2 * target.topic.length
 }
 
-function allOf(answers: readonly unknown[]): number[] {
-  return answers.map((_, i) => i)
+function allOf(responses: readonly unknown[]): number[] {
+  return responses.map((_, i) => i)
 }
 
 function refused(errorCode: number): FetchContext {

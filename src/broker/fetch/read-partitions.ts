@@ -25,9 +25,9 @@ import type { Releasable } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
 import type { RequestContext } from '../handler.ts'
 import { LeadershipProof } from '../leadership-proof.ts'
-import type { ReadBudget } from './answer-memory.ts'
 import type { FetchContext, FetchTarget, RequestedPartition } from './fetch-sessions.ts'
 import { readReplicaFor } from './read-replica.ts'
+import type { ReadBudget } from './response-memory.ts'
 
 /** If less memory than this is left for a response, no further partitions are read, because many small reads are inefficient. */
 const SMALL_READ_BYTES = 512 * 1024
@@ -73,7 +73,7 @@ export interface Reader {
 }
 
 /** One pass over all partitions of a request. */
-export interface Pass {
+export interface ReadPass {
   readonly reader: Reader
   readonly budget: ReadBudget
   /** One result for each partition of the fetch session, in the same order. */
@@ -85,25 +85,25 @@ export interface Pass {
   readonly sources: FetchSource[]
   readonly visibleBytes: number[]
   /** Reads of files that nobody has awaited yet, the oldest first. */
-  readonly underWay: { readonly maxBytes: number; readonly ended: Promise<void> }[]
+  readonly inProgress: { readonly maxBytes: number; readonly ended: Promise<void> }[]
   /** Downloads from remote storage that this request waits for. */
   readonly loads: RemoteLoad[]
 }
 
-export async function readPartitions(reader: Reader, budget: ReadBudget): Promise<Pass> {
+export async function readPartitions(reader: Reader, budget: ReadBudget): Promise<ReadPass> {
   const { targets } = reader.session
   const { slices } = reader.context
-  const pass: Pass = { reader, budget, reads: [], sources: [], visibleBytes: [], underWay: [], loads: [] }
+  const pass: ReadPass = { reader, budget, reads: [], sources: [], visibleBytes: [], inProgress: [], loads: [] }
   for (let i = 0; i < targets.length; i++) {
     if (slices.isOver()) await slices.next()
     const target = targets[i]!
     const replica = checkPartition(pass, target)
     if (replica === undefined) continue
     const isLate = mustAwaitRead(pass, target)
-    while (mustAwaitRead(pass, target)) await pass.underWay.shift()!.ended
+    while (mustAwaitRead(pass, target)) await pass.inProgress.shift()!.ended
     beginRead(pass, i, replica, isLate)
   }
-  while (pass.underWay.length > 0) await pass.underWay.shift()!.ended
+  while (pass.inProgress.length > 0) await pass.inProgress.shift()!.ended
   return pass
 }
 
@@ -111,17 +111,17 @@ export async function readPartitions(reader: Reader, budget: ReadBudget): Promis
  * Whether to respond without waiting: the request has no partitions, has minBytes, or has an error, a divergence or a preferred replica to
  * report. A remote storage error does not end the wait, because clients would retry in a tight loop.
  */
-export function isEnough({ reads }: Pass, minBytes: number): boolean {
+export function isEnough({ reads }: ReadPass, minBytes: number): boolean {
   let availableBytes = 0
   for (const found of reads) {
-    if (mustBeHeard(found) && !found.awaitsRemote) return true
+    if (mustBeReported(found) && !found.awaitsRemote) return true
     availableBytes += found.availableBytes
   }
   return reads.length === 0 || availableBytes >= minBytes
 }
 
 /** Whether this result makes the consumer reset or rewind its position. */
-export function costsPosition({ errorCode, diverges }: PartitionRead): boolean {
+export function resetsPosition({ errorCode, diverges }: PartitionRead): boolean {
   return errorCode === OFFSET_OUT_OF_RANGE || diverges
 }
 
@@ -130,10 +130,10 @@ export function costsPosition({ errorCode, diverges }: PartitionRead): boolean {
  * A follower with a valid lease may still return OFFSET_OUT_OF_RANGE if the consumer sent a leader epoch: such a consumer checks with the
  * leader before it resets its position (KIP-392).
  */
-export async function protectPositions({ reader, reads }: Pass): Promise<void> {
+export async function protectPositions({ reader, reads }: ReadPass): Promise<void> {
   const proof = new LeadershipProof(reader.broker)
   for (const [i, target] of reader.session.targets.entries()) {
-    if (!costsPosition(reads[i]!)) continue
+    if (!resetsPosition(reads[i]!)) continue
     if (reader.context.slices.isOver()) await reader.context.slices.next()
     const replica = replicaFor(reader, target)
     const isCertain =
@@ -142,12 +142,12 @@ export async function protectPositions({ reader, reads }: Pass): Promise<void> {
         ? target.requested.currentLeaderEpoch >= 0 && !reads[i]!.diverges && !replica.isLeaseOver
         : await proof.holdsFor(replica))
     // Check the partition again, because its log may have changed while leadership was being confirmed.
-    reads[i] = (isCertain ? causeOf(reader, target) : undefined) ?? refusal(reader, target, NOT_LEADER_OR_FOLLOWER)
+    reads[i] = (isCertain ? recheck(reader, target) : undefined) ?? refusal(reader, target, NOT_LEADER_OR_FOLLOWER)
   }
 }
 
 /** Returns the partitions to watch while the fetch waits. Call it only if `isEnough` returned false. */
-export function watchesOf({ reader, reads, sources, visibleBytes }: Pass): FetchWatch[] {
+export function watchesOf({ reader, reads, sources, visibleBytes }: ReadPass): FetchWatch[] {
   return sources.map((source, i) => ({
     source,
     visibleBytesAtRead: visibleBytes[i]!,
@@ -157,7 +157,7 @@ export function watchesOf({ reader, reads, sources, visibleBytes }: Pass): Fetch
 }
 
 /** Returns the references to all pooled buffers that hold the response's records. */
-export function bufferRefsOf({ reads }: Pass): Releasable[] {
+export function bufferRefsOf({ reads }: ReadPass): Releasable[] {
   const bufferRefs: Releasable[] = []
   for (const found of reads) if (found.bufferRefs !== undefined) bufferRefs.push(...found.bufferRefs)
   return bufferRefs
@@ -166,7 +166,7 @@ export function bufferRefsOf({ reads }: Pass): Releasable[] {
 // -------------------------------------------------------------------------------------------------------------------------- one partition
 
 /** Adds the partition to the pass, with its offsets or its error. @returns its replica if there are records to read */
-function checkPartition({ reader, reads, sources, visibleBytes }: Pass, target: FetchTarget): LocalReplica | undefined {
+function checkPartition({ reader, reads, sources, visibleBytes }: ReadPass, target: FetchTarget): LocalReplica | undefined {
   const { fetchOffset } = target.requested
   const replica = replicaFor(reader, target)
   if (typeof replica === 'number') {
@@ -180,20 +180,20 @@ function checkPartition({ reader, reads, sources, visibleBytes }: Pass, target: 
   reads.push(found)
   if (reader.mayFollow && found.errorCode === NONE && !found.diverges)
     found.preferredReadReplica = readReplicaFor(reader.broker, replica, { rackId: reader.rackId, fetchOffset })
-  return mustBeHeard(found) || fetchOffset >= endOffsetOf(reader, found) ? undefined : replica
+  return mustBeReported(found) || fetchOffset >= endOffsetOf(reader, found) ? undefined : replica
 }
 
 /** Whether an earlier file read must finish first: too many are running, or they might leave too few bytes for this partition. */
-function mustAwaitRead({ budget, underWay }: Pass, { requested }: FetchTarget): boolean {
-  if (underWay.length === 0) return false
-  let leftBytes = budget.answerLeftBytes
-  for (const { maxBytes } of underWay) leftBytes -= maxBytes
-  return underWay.length >= READS_AT_ONCE || requested.partitionMaxBytes > leftBytes
+function mustAwaitRead({ budget, inProgress }: ReadPass, { requested }: FetchTarget): boolean {
+  if (inProgress.length === 0) return false
+  let leftBytes = budget.responseLeftBytes
+  for (const { maxBytes } of inProgress) leftBytes -= maxBytes
+  return inProgress.length >= READS_AT_ONCE || requested.partitionMaxBytes > leftBytes
 }
 
 /** Reads as much of partition `i` as the budget allows. @param isLate  true if other requests have run since `checkPartition` */
-function beginRead(pass: Pass, i: number, replica: LocalReplica, isLate: boolean): void {
-  const { reader, budget, underWay } = pass
+function beginRead(pass: ReadPass, i: number, replica: LocalReplica, isLate: boolean): void {
+  const { reader, budget, inProgress } = pass
   const { requested } = reader.session.targets[i]!
   const found = pass.reads[i]!
   const load = replica.log.tiers.prepare(requested.fetchOffset)
@@ -202,29 +202,29 @@ function beginRead(pass: Pass, i: number, replica: LocalReplica, isLate: boolean
     if (!(load instanceof KafkaError)) pass.loads.push(load)
     return
   }
-  const isFirst = budget.answerBytes === 0 && underWay.length === 0
+  const isFirst = budget.responseBytes === 0 && inProgress.length === 0
   if (!isFirst && budget.memoryLeftBytes < Math.min(requested.partitionMaxBytes, SMALL_READ_BYTES)) return
   const maxBytes = Math.max(0, Math.min(requested.partitionMaxBytes, budget.leftBytes))
   const minOneBatch = isFirst && budget.allowsOneBatch
   if (maxBytes === 0 && !minOneBatch) return
-  const brought = budget.reserve(maxBytes)
+  const commitRead = budget.reserve(maxBytes)
   const { broker, isCommitted } = reader
   const endOffset = endOffsetOf(reader, found)
   const reading = readLog(replica, requested, found, { maxBytes, minOneBatch, memory: broker.readMemory, endOffset, isCommitted })
   if (!(reading instanceof Promise)) {
-    brought(endRead(pass, i, reading, isLate))
+    commitRead(endRead(pass, i, reading, isLate))
     return
   }
-  const ended = reading.then(errorCode => brought(endRead(pass, i, errorCode, true)))
+  const ended = reading.then(errorCode => commitRead(endRead(pass, i, errorCode, true)))
   // `ended` is awaited later. Without this handler, a failure until then would end the process.
   ended.catch(() => {})
-  underWay.push({ maxBytes, ended })
+  inProgress.push({ maxBytes, ended })
 }
 
 /** Discards the records of partition `i` if the read failed, or the partition became invalid meanwhile. @returns the bytes kept */
-function endRead({ reader, reads }: Pass, i: number, errorCode: number, isLate: boolean): number {
+function endRead({ reader, reads }: ReadPass, i: number, errorCode: number, isLate: boolean): number {
   const target = reader.session.targets[i]!
-  const cause = isLate || errorCode !== NONE ? causeOf(reader, target) : undefined
+  const cause = isLate || errorCode !== NONE ? recheck(reader, target) : undefined
   if (cause !== undefined || errorCode !== NONE) {
     releaseAll(reads[i]!.bufferRefs ?? [])
     reads[i] = cause ?? refusal(reader, target, errorCode)
@@ -236,7 +236,7 @@ function endOffsetOf({ isCommitted }: Reader, found: PartitionRead): number {
   return isCommitted ? found.lastStableOffset : found.highWatermark
 }
 
-function mustBeHeard(found: PartitionRead): boolean {
+function mustBeReported(found: PartitionRead): boolean {
   return found.errorCode !== NONE || found.diverges || found.preferredReadReplica >= 0
 }
 
@@ -278,11 +278,11 @@ function codeOf(error: unknown): number {
  * may have truncated it.
  * @returns the result to send in place of the records, or undefined if the records are still valid
  */
-function causeOf(reader: Reader, target: FetchTarget): PartitionRead | undefined {
+function recheck(reader: Reader, target: FetchTarget): PartitionRead | undefined {
   const replica = replicaFor(reader, target)
   if (typeof replica === 'number') return refusal(reader, target, replica)
   const found = check(replica, target.requested)
-  return mustBeHeard(found) ? found : undefined
+  return mustBeReported(found) ? found : undefined
 }
 
 /** Whether a partition would be refused because another broker leads it, as far as this broker knows. */

@@ -90,7 +90,7 @@ export interface ArchivedLogs {
    * Makes the archive read-only for this node, until the archive is handed over.
    * @param cause  the reason for operators; it is printed after the archive's address, as the rest of that sentence
    */
-  keepAsItIs(cause: string): Promise<void>
+  makeReadOnly(cause: string): Promise<void>
 }
 
 export interface ArchivedLog {
@@ -104,7 +104,7 @@ export interface ArchivedLog {
 }
 
 export interface ArchiveHost {
-  readonly broker: Pick<Broker, 'env' | 'nodeId' | 'clusterId' | 'config' | 'image' | 'replicas' | 'grants' | 'ask'>
+  readonly broker: Pick<Broker, 'env' | 'nodeId' | 'clusterId' | 'config' | 'image' | 'replicas' | 'grants' | 'request'>
   /** Undefined in a single-node cluster. */
   readonly clusterSecret: string | undefined
   /** False if this broker's lease has expired, so the controller may have fenced it. */
@@ -115,6 +115,9 @@ export interface ArchiveHost {
   whenApplied(offset: number): Promise<void>
 }
 
-export async function answerArchive(archive: BrokerArchive | undefined, { payload }: { payload: Buffer }): Promise<{ payload: Buffer }> {
+export async function handleArchiveMessage(
+  archive: BrokerArchive | undefined,
+  { payload }: { payload: Buffer },
+): Promise<{ payload: Buffer }> {
   return { payload: (await archive?.answer(payload)) ?? Buffer.alloc(0) }
 }

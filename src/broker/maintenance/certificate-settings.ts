@@ -24,13 +24,13 @@ interface Setting {
 }
 
 /** A resource of a request that changes configs. */
-export interface Changed {
+export interface AlteredResource {
   readonly resourceType: number
   readonly resourceName: string
   readonly configs: readonly (Setting & { readonly configOperation?: number })[]
 }
 
-export interface Refused {
+export interface RefusedResource {
   readonly resourceType: number
   readonly resourceName: string
   readonly errorCode: number
@@ -43,13 +43,13 @@ const DELETE = 1
  * Validates the certificate settings in a request, and encrypts their secrets. The controller validates all other settings.
  * @param replacesAll  settings that the request does not contain are removed
  */
-export async function prepareCertificates<R extends Changed>(
+export async function prepareCertificates<R extends AlteredResource>(
   broker: AdminNode,
   resources: readonly R[],
   { replacesAll }: { readonly replacesAll: boolean },
-): Promise<{ readonly ready: R[]; readonly refused: readonly Refused[] }> {
+): Promise<{ readonly ready: R[]; readonly refused: readonly RefusedResource[] }> {
   const ready: R[] = []
-  const refused: Refused[] = []
+  const refused: RefusedResource[] = []
   for (const resource of resources) {
     const prepared = await prepareOne(broker, resource, replacesAll)
     const { resourceType, resourceName } = resource
@@ -59,7 +59,7 @@ export async function prepareCertificates<R extends Changed>(
   return { ready, refused }
 }
 
-async function prepareOne<R extends Changed>(broker: AdminNode, resource: R, replacesAll: boolean): Promise<R | string> {
+async function prepareOne<R extends AlteredResource>(broker: AdminNode, resource: R, replacesAll: boolean): Promise<R | string> {
   const { resourceType, resourceName, configs } = resource
   if (resourceType !== BROKER_RESOURCE || !/^\d{1,10}$/.test(resourceName)) return resource
   const id = Number(resourceName)

@@ -10,7 +10,7 @@ import { UnreadableError } from '../../log/compaction/scan.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 
 /** How long the cleaner skips a log after a failed attempt, such as a read error or a lack of disk space. */
-const REST_MS = 10 * 60_000
+const RETRY_MS = 10 * 60_000
 
 interface CompactionOptions {
   /** Returns the current configuration, including dynamic overrides. */
@@ -23,11 +23,11 @@ export class CompactionTask {
   readonly #env: Env
   readonly #o: CompactionOptions
   /** Logs that the cleaner skips after a failed attempt, each with the time (`clock.now()`) of its next try. */
-  readonly #resting = new Map<LocalReplica, number>()
+  readonly #retryAt = new Map<LocalReplica, number>()
   /** Set during the pause between two runs. */
   #timer: Timer | undefined
   #running: Promise<void> | undefined
-  #underWay: LocalReplica | undefined
+  #inProgress: LocalReplica | undefined
   #closed = false
 
   constructor(env: Env, o: CompactionOptions) {
@@ -39,12 +39,12 @@ export class CompactionTask {
   async close(): Promise<void> {
     this.#closed = true
     this.#timer?.cancel()
-    await this.#underWay?.log.compaction.stop()
+    await this.#inProgress?.log.compaction.stop()
     await this.#running
   }
 
   /** Starts the cleaner now if a log is dirty enough, without waiting for the backoff. @returns whether the cleaner is running */
-  hurry(): boolean {
+  runNow(): boolean {
     if (this.#timer !== undefined && !this.#closed && this.#dirtiest() !== undefined) this.#begin()
     return this.#running !== undefined
   }
@@ -67,21 +67,21 @@ export class CompactionTask {
 
   async #run(): Promise<void> {
     for (let next = this.#dirtiest(); next !== undefined && !this.#closed; next = this.#dirtiest()) {
-      this.#underWay = next
+      this.#inProgress = next
       await this.#clean(next)
-      this.#underWay = undefined
+      this.#inProgress = undefined
       await nextTurn(this.#env.clock)
     }
   }
 
   #dirtiest(): LocalReplica | undefined {
     const now = this.#env.clock.now()
-    for (const [replica, until] of this.#resting) if (until <= now) this.#resting.delete(replica)
+    for (const [replica, until] of this.#retryAt) if (until <= now) this.#retryAt.delete(replica)
     let dirtiest: LocalReplica | undefined
     let most = -1
     for (const replica of this.#o.replicas()) {
       const { highWatermark, log } = replica
-      if (!log.config.cleanupPolicy.includes('compact') || this.#resting.has(replica)) continue
+      if (!log.config.cleanupPolicy.includes('compact') || this.#retryAt.has(replica)) continue
       const dirtiness = log.compaction.dirtiness(highWatermark)
       if (dirtiness.ratio > most && isWorthCleaning(dirtiness, log.config)) [dirtiest, most] = [replica, dirtiness.ratio]
     }
@@ -101,18 +101,18 @@ export class CompactionTask {
         maxBytesPerSecond: config['log.cleaner.io.max.bytes.per.second'],
         leaveFreeBytes: config['log.dir.free.bytes.min'],
       })
-      if (outcome === 'no space' || (outcome === 'interrupted' && !this.#closed)) this.#rest(replica)
+      if (outcome === 'no space' || (outcome === 'interrupted' && !this.#closed)) this.#backOff(replica)
       const durationMs = Math.round(clock.now() - startedAt)
       if (outcome === 'done') logger.log('info', 'compacted a log', { topic, partition, ...counts, durationMs })
       if (outcome === 'no space') logger.log('warn', 'found no space to compact a log', { topic, partition })
     } catch (error) {
       if (!(error instanceof UnreadableError || error instanceof DamagedLogError)) throw error
       logger.log('error', 'failed to compact a log', { topic, partition, error })
-      this.#rest(replica)
+      this.#backOff(replica)
     }
   }
 
-  #rest(replica: LocalReplica): void {
-    this.#resting.set(replica, this.#env.clock.now() + REST_MS)
+  #backOff(replica: LocalReplica): void {
+    this.#retryAt.set(replica, this.#env.clock.now() + RETRY_MS)
   }
 }

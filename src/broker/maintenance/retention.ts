@@ -6,7 +6,7 @@
 import type { Timer } from '../../env/env.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
-import { askPositions, readLogOf } from '../disk-budget/positions.ts'
+import { fetchPositions, readLogOf } from '../disk-budget/positions.ts'
 import { firstKeptOffset, lossesOf } from '../disk-budget/unread.ts'
 
 export class RetentionTask {
@@ -44,7 +44,7 @@ export class RetentionTask {
     }
     const led = replicas.all().filter(replica => keepsUnread(replica) && replica.isServing)
     if (led.length === 0) return
-    const positions = await askPositions(this.#broker, led)
+    const positions = await fetchPositions(this.#broker, led)
     if (this.#closed) return
     // Process all partitions concurrently, so that the fetched group offsets do not become stale.
     const shortened = led.map(async replica => {

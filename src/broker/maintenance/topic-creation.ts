@@ -9,7 +9,7 @@ import { type Env, within } from '../../env/env.ts'
 import type { ImageChange } from '../../metadata/image/image.ts'
 import { NONE } from '../../protocol/errors.ts'
 
-const MAX_UNDER_WAY = 500
+const MAX_IN_PROGRESS = 500
 /** Maximum time that a client's request waits for a topic's creation. After it, the response says that the topic does not exist. */
 const MAX_WAIT_MS = 500
 const JUST_DELETED_MS = 1000
@@ -23,20 +23,20 @@ export interface NewTopic {
 }
 
 /** The response of the controller. The error code is NONE if the topic was created. */
-export interface Created {
+export interface CreationResult {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
 
 export class TopicCreation {
   readonly #env: Env
-  readonly #create: (topic: NewTopic) => Promise<Created>
+  readonly #create: (topic: NewTopic) => Promise<CreationResult>
   /** Creations by topic name. Each resolves with the controller's response, or with undefined when there was none. */
-  readonly #underWay = new Map<string, Promise<Created | undefined>>()
+  readonly #inProgress = new Map<string, Promise<CreationResult | undefined>>()
   readonly #justDeleted = new Set<string>()
 
   /** @param create  resolves when the topic has leaders, or when it is refused */
-  constructor(env: Env, create: (topic: NewTopic) => Promise<Created>) {
+  constructor(env: Env, create: (topic: NewTopic) => Promise<CreationResult>) {
     this.#env = env
     this.#create = create
   }
@@ -45,11 +45,11 @@ export class TopicCreation {
    * Resolves when each topic exists or is refused, at the latest after half a second. The creation goes on after that.
    * @returns the errors of the topics that were refused
    */
-  async make(topics: readonly NewTopic[]): Promise<ReadonlyMap<string, Created>> {
-    const refused = new Map<string, Created>()
+  async make(topics: readonly NewTopic[]): Promise<ReadonlyMap<string, CreationResult>> {
+    const refused = new Map<string, CreationResult>()
     const made = topics.map(async topic => {
       const { name } = topic
-      const creation = this.#underWay.get(name) ?? this.#begin(topic)
+      const creation = this.#inProgress.get(name) ?? this.#begin(topic)
       if (this.#justDeleted.has(name)) return
       const created = await creation
       if (created !== undefined && created.errorCode !== NONE) refused.set(name, created)
@@ -73,14 +73,14 @@ export class TopicCreation {
     this.#justDeleted.clear()
   }
 
-  #begin(topic: NewTopic): Promise<Created | undefined> | undefined {
-    if (this.#underWay.size >= MAX_UNDER_WAY) return undefined
-    const creation = this.#makeOne(topic).finally(() => this.#underWay.delete(topic.name))
-    this.#underWay.set(topic.name, creation)
+  #begin(topic: NewTopic): Promise<CreationResult | undefined> | undefined {
+    if (this.#inProgress.size >= MAX_IN_PROGRESS) return undefined
+    const creation = this.#makeOne(topic).finally(() => this.#inProgress.delete(topic.name))
+    this.#inProgress.set(topic.name, creation)
     return creation
   }
 
-  async #makeOne(topic: NewTopic): Promise<Created | undefined> {
+  async #makeOne(topic: NewTopic): Promise<CreationResult | undefined> {
     const { logger } = this.#env
     const { name } = topic
     try {

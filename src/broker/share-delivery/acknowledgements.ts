@@ -21,7 +21,7 @@ export interface AcknowledgedTopic {
   readonly partitions: readonly { readonly partitionIndex: number; readonly acknowledgementBatches: readonly Acknowledgement[] }[]
 }
 
-export interface Acknowledged extends ShareTarget, Outcome {}
+export interface AcknowledgeResult extends ShareTarget, Outcome {}
 
 const FIRST_VERSION_THAT_RENEWS = 2
 
@@ -34,12 +34,12 @@ export function acknowledgeAll(
     isRenewAck,
   }: { readonly member: ShareMemberId; readonly topics: readonly AcknowledgedTopic[]; readonly isRenewAck: boolean },
   context: RequestContext,
-): Promise<readonly Acknowledged[]> {
+): Promise<readonly AcknowledgeResult[]> {
   const lastType = context.version >= FIRST_VERSION_THAT_RENEWS ? RENEW : REJECT
-  const answers = topics.flatMap(({ topicId, partitions }) =>
-    partitions.map(async ({ partitionIndex: partition, acknowledgementBatches: batches }): Promise<Acknowledged> => {
+  const responses = topics.flatMap(({ topicId, partitions }) =>
+    partitions.map(async ({ partitionIndex: partition, acknowledgementBatches: batches }): Promise<AcknowledgeResult> => {
       const target = { topicId, partition }
-      const errorCode = isSound(batches, lastType, isRenewAck) ? judge(broker, target, context) : INVALID_REQUEST
+      const errorCode = areValid(batches, lastType, isRenewAck) ? checkPartition(broker, target, context) : INVALID_REQUEST
       if (errorCode !== NONE) return { ...target, errorCode, errorMessage: errorMessage(errorCode) }
       const share = shares.find(member.groupId, target)
       if (batches.length === 0) return { ...target, errorCode: NONE, errorMessage: null }
@@ -48,10 +48,10 @@ export function acknowledgeAll(
       return { ...target, ...(await share.acknowledge(member.memberId, batches)) }
     }),
   )
-  return Promise.all(answers)
+  return Promise.all(responses)
 }
 
-function judge({ image, replicas }: Broker, { topicId, partition }: ShareTarget, context: RequestContext): number {
+function checkPartition({ image, replicas }: Broker, { topicId, partition }: ShareTarget, context: RequestContext): number {
   const topic = image.topicsById.get(topicId)
   if (topic === undefined) return UNKNOWN_TOPIC_ID
   if (!context.may('READ', 'TOPIC', topic.name)) return TOPIC_AUTHORIZATION_FAILED
@@ -60,7 +60,7 @@ function judge({ image, replicas }: Broker, { topicId, partition }: ShareTarget,
 }
 
 /** Checks that the offset ranges ascend, and that each has valid acknowledge types: one for the whole range, or one per offset. */
-function isSound(batches: readonly Acknowledgement[], lastType: number, isRenewAck: boolean): boolean {
+function areValid(batches: readonly Acknowledgement[], lastType: number, isRenewAck: boolean): boolean {
   let lastEnd = -1
   return batches.every(({ firstOffset, lastOffset, acknowledgeTypes: types }) => {
     const isInOrder = firstOffset <= lastOffset && firstOffset >= lastEnd

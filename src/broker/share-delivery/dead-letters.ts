@@ -35,7 +35,7 @@ import { bytes, i16, i32, schema, uuid } from '../../protocol/schema.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
-import type { Created } from '../maintenance/topic-creation.ts'
+import type { CreationResult } from '../maintenance/topic-creation.ts'
 import { replicated } from '../transactions/markers.ts'
 import { packDeadLetters } from './dead-letter-batch.ts'
 import type { FailedRange } from './in-flight.ts'
@@ -55,8 +55,8 @@ interface AppendRequest {
 }
 
 const REQUEST = schema('dead letters', '0', { flex: 0, fields: { topicId: uuid, partition: i32, batch: bytes } })
-const ANSWER = schema('answer about dead letters', '0', { flex: 0, fields: { errorCode: i16 } })
-export const DEAD_LETTERS = codecOfSchemas(REQUEST, ANSWER)
+const RESPONSE = schema('answer about dead letters', '0', { flex: 0, fields: { errorCode: i16 } })
+export const DEAD_LETTERS = codecOfSchemas(REQUEST, RESPONSE)
 
 const READ_BYTES = 1024 * 1024
 /** Errors that the records themselves cause, so that a retry would fail again. */
@@ -109,7 +109,7 @@ export class DeadLetters {
     const { config, topicCreation, startConfig, nodeId } = this.#broker
     const prefix = config['errors.deadletterqueue.topic.name.prefix']
     if (!name.startsWith(prefix)) return `its name does not begin with ${prefix} (errors.deadletterqueue.topic.name.prefix)`
-    let refused: Created | undefined
+    let refused: CreationResult | undefined
     if (!this.#broker.image.topics.has(name)) {
       if (!config['errors.deadletterqueue.auto.create.topics.enable'])
         return 'it does not exist, and errors.deadletterqueue.auto.create.topics.enable is false'
@@ -160,9 +160,9 @@ export class DeadLetters {
   async #append(request: AppendRequest): Promise<number> {
     const leader = this.#broker.image.topicsById.get(request.topicId)?.partitions[request.partition]?.leader ?? -1
     if (leader === -1) return LEADER_NOT_AVAILABLE
-    const answer = await this.#broker.ask(leader, 'deadLetters', request)
+    const response = await this.#broker.request(leader, 'deadLetters', request)
     // Without a response the batch may or may not be stored, so report a timeout, which is retried.
-    return answer?.errorCode ?? REQUEST_TIMED_OUT
+    return response?.errorCode ?? REQUEST_TIMED_OUT
   }
 
   /** Appends a batch to a partition that this broker leads. Resolves when all in-sync replicas have it. */

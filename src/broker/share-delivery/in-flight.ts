@@ -183,14 +183,14 @@ export class InFlight {
       run.acquisition = acquisition
       count += run.last - run.first + 1
     }
-    this.#cut(last + 1)
-    for (let i = this.#cut(first); i < this.#runs.length && this.#runs[i]!.first <= last && count < o.maxRecords; i++) {
+    this.#splitAt(last + 1)
+    for (let i = this.#splitAt(first); i < this.#runs.length && this.#runs[i]!.first <= last && count < o.maxRecords; i++) {
       const run = this.#runs[i]!
       if (!isFree(run)) continue
-      const most = mostOf(run, limits)
+      const most = redeliveryLimit(run, limits)
       if (most !== undefined && count > 0) break
       const wanted = Math.min(run.last, lastWithin(o, run.first, o.maxRecords - count, o.isStrict))
-      this.#cut(Math.min(wanted + 1, run.first + (most ?? Number.POSITIVE_INFINITY)))
+      this.#splitAt(Math.min(wanted + 1, run.first + (most ?? Number.POSITIVE_INFINITY)))
       take(run)
       if (most !== undefined) count = Number.POSITIVE_INFINITY
     }
@@ -212,8 +212,8 @@ export class InFlight {
   }
 
   #archive(firstOffset: number, lastOffset: number, isWanted: (run: Run) => boolean): void {
-    this.#cut(lastOffset + 1)
-    for (let i = this.#cut(firstOffset); i < this.#runs.length && this.#runs[i]!.first <= lastOffset; i++)
+    this.#splitAt(lastOffset + 1)
+    for (let i = this.#splitAt(firstOffset); i < this.#runs.length && this.#runs[i]!.first <= lastOffset; i++)
       if (isWanted(this.#runs[i]!)) settle(this.#runs[i]!, ARCHIVED)
   }
 
@@ -240,8 +240,8 @@ export class InFlight {
         let to = from
         if (acknowledgeTypes.length === 1) to = lastOffset
         else while (to < lastOffset && acknowledgeTypes[to + 1 - firstOffset] === type) to++
-        this.#cut(to + 1)
-        for (let i = this.#cut(from); i < this.#runs.length && this.#runs[i]!.first <= to; i++) {
+        this.#splitAt(to + 1)
+        for (let i = this.#splitAt(from); i < this.#runs.length && this.#runs[i]!.first <= to; i++) {
           const run = this.#runs[i]!
           if (run.state !== ACQUIRED) return refused(INVALID_RECORD_STATE, 'The offset cannot be acknowledged. The offset is not acquired.')
           if (run.memberId !== o.memberId) return refused(INVALID_RECORD_STATE, 'Member is not the owner of batch record')
@@ -288,7 +288,7 @@ export class InFlight {
   /** Advances the start offset, because the log's records below `offset` were deleted. */
   startAt(offset: number): void {
     if (offset <= this.#startOffset) return
-    this.#cut(offset)
+    this.#splitAt(offset)
     this.#runs = this.#runs.filter(({ first }) => first >= offset)
     this.#startOffset = offset
     this.#advance()
@@ -331,7 +331,7 @@ export class InFlight {
   }
 
   /** Splits the run that contains `offset`, so that a run starts there. @returns the index of the first run at or after `offset` */
-  #cut(offset: number): number {
+  #splitAt(offset: number): number {
     let [low, high] = [0, this.#runs.length]
     while (low < high) {
       const middle = (low + high) >>> 1
@@ -393,7 +393,7 @@ function outcomeOf({ deliveryCount }: Run, type: number, { maxDeliveries, hasDea
  * Example: with a limit of 5 deliveries, 100 records are delivered together three times, then 50 at a time, and finally one by one.
  * @returns undefined if the records have not failed often enough to be limited
  */
-function mostOf({ originalCount, deliveryCount }: Run, { maxDeliveries }: ShareLimits): number | undefined {
+function redeliveryLimit({ originalCount, deliveryCount }: Run, { maxDeliveries }: ShareLimits): number | undefined {
   const limit = Math.max(2, Math.ceil(maxDeliveries / 2))
   if (deliveryCount < limit) return undefined
   if (deliveryCount === maxDeliveries - 1 && maxDeliveries > 2) return 1

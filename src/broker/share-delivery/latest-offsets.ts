@@ -19,12 +19,12 @@ export interface GroupPosition {
   readonly offset: number
 }
 
-const QUESTION = schema('question about the ends of partitions', '0', {
+const REQUEST = schema('question about the ends of partitions', '0', {
   flex: 0,
   fields: { topicId: uuid, partitions: arr(i32), positions: arr({ topicId: uuid, partition: i32, offset: i64 }).tag(FIRST_OWN_TAG, '0+') },
 })
-const ANSWER = schema('ends of partitions', '0', { flex: 0, fields: { offsets: arr(i64), lags: arr(i64).tag(FIRST_OWN_TAG, '0+') } })
-export const LATEST_OFFSETS = codecOfSchemas(QUESTION, ANSWER)
+const RESPONSE = schema('ends of partitions', '0', { flex: 0, fields: { offsets: arr(i64), lags: arr(i64).tag(FIRST_OWN_TAG, '0+') } })
+export const LATEST_OFFSETS = codecOfSchemas(REQUEST, RESPONSE)
 
 const UNKNOWN = -1
 /** Maximum time that a broker spends reading logs to count lag for one request. */
@@ -34,16 +34,20 @@ const READING_MS = 500
 export function latestOffsets(broker: Broker, { topicId, partitions }: PartitionsOfTopic): Promise<readonly number[]> {
   const targets = partitions.map(partition => ({ topicId, partition }))
   return fromLeaders(broker, targets, async (leader, own) => {
-    const answer = await broker.ask(leader, 'latestOffsets', { topicId, partitions: own.map(({ partition }) => partition), positions: [] })
-    return answer?.offsets
+    const response = await broker.request(leader, 'latestOffsets', {
+      topicId,
+      partitions: own.map(({ partition }) => partition),
+      positions: [],
+    })
+    return response?.offsets
   })
 }
 
 /** @returns the lag in records for each position; -1 if unknown */
 export function lagsAt(broker: Broker, positions: readonly GroupPosition[]): Promise<readonly number[]> {
   return fromLeaders(broker, positions, async (leader, own) => {
-    const answer = await broker.ask(leader, 'latestOffsets', { topicId: ZERO_UUID, partitions: [], positions: own })
-    return answer?.lags
+    const response = await broker.request(leader, 'latestOffsets', { topicId: ZERO_UUID, partitions: [], positions: own })
+    return response?.lags
   })
 }
 
@@ -51,7 +55,7 @@ export function lagsAt(broker: Broker, positions: readonly GroupPosition[]): Pro
 async function fromLeaders<T extends { readonly topicId: Uuid; readonly partition: number }>(
   { image }: Broker,
   targets: readonly T[],
-  askLeader: (leader: number, own: T[]) => Promise<readonly number[] | undefined>,
+  queryLeader: (leader: number, own: T[]) => Promise<readonly number[] | undefined>,
 ): Promise<readonly number[]> {
   const byLeader = new Map<number, T[]>()
   for (const target of targets) {
@@ -59,16 +63,16 @@ async function fromLeaders<T extends { readonly topicId: Uuid; readonly partitio
     if (leader !== -1) (byLeader.get(leader) ?? byLeader.set(leader, []).get(leader)!).push(target)
   }
   const found = new Map<T, number | undefined>()
-  const asked = [...byLeader].map(async ([leader, own]) => {
-    const numbers = await askLeader(leader, own)
+  const requests = [...byLeader].map(async ([leader, own]) => {
+    const numbers = await queryLeader(leader, own)
     own.forEach((target, i) => void found.set(target, numbers?.[i]))
   })
-  await Promise.all(asked)
+  await Promise.all(requests)
   return targets.map(target => found.get(target) ?? UNKNOWN)
 }
 
 /** Returns the high watermarks and lags of the requested partitions, or -1 for those that this broker does not lead. */
-export async function answerLatestOffsets(
+export async function handleLatestOffsets(
   { env: { clock }, image, replicas }: Broker,
   { topicId, partitions, positions }: PartitionsOfTopic & { readonly positions: readonly GroupPosition[] },
 ): Promise<{ offsets: number[]; lags: number[] }> {

@@ -50,8 +50,8 @@ export async function deleteStates(broker: Broker, groupId: string): Promise<num
 /** Deletes the states of these topics. @returns the first error */
 export async function deleteOf({ shares }: Broker, groupId: string, topics: ReadonlyMap<Uuid, StartedTopic>): Promise<number> {
   const keys = [...topics].flatMap(([topicId, { partitions }]) => partitions.map(partition => ({ groupId, topicId, partition })))
-  const answers = await shares!.states.askWithRetries(keys.map(key => ({ key, what: { type: 'delete' } })))
-  return answers.find(({ errorCode }) => errorCode !== NONE)?.errorCode ?? NONE
+  const responses = await shares!.states.askWithRetries(keys.map(key => ({ key, what: { type: 'delete' } })))
+  return responses.find(({ errorCode }) => errorCode !== NONE)?.errorCode ?? NONE
 }
 
 /** Builds the top-level error response of AlterShareGroupOffsets and DeleteShareGroupOffsets. */

@@ -110,7 +110,7 @@ export type SharePartitionEffect =
   | { readonly type: 'read'; readonly offset: number }
   /** The member of the fetch request gets these records. */
   | { readonly type: 'locked'; readonly ranges: readonly AcquiredRange[] }
-  | { readonly type: 'answer'; readonly request: number; readonly verdict: Outcome }
+  | { readonly type: 'respond'; readonly request: number; readonly verdict: Outcome }
   /** Wake the waiting fetch requests, so that they try to read again. */
   | { readonly type: 'wake' }
   /** Set the timer to `lockDeadline`, which may have changed, and send the event `lockTimer` when it fires. */
@@ -224,7 +224,7 @@ function handle(at: Step, event: SharePartitionEvent): void {
       effects.push(WAKE)
       break
     case 'loadFailed':
-      partition.failure = verdictOf(event.errorCode)
+      partition.failure = clientOutcome(event.errorCode)
       effects.push(WAKE)
       break
     case 'startNeeded':
@@ -274,7 +274,7 @@ function handle(at: Step, event: SharePartitionEvent): void {
 }
 
 /** Maps a share coordinator error to the client's error. Fencing becomes NOT_LEADER_OR_FOLLOWER, so the client refreshes its metadata. */
-function verdictOf(errorCode: number): Outcome {
+function clientOutcome(errorCode: number): Outcome {
   const code = errorCode === FENCED_LEADER_EPOCH || errorCode === FENCED_STATE_EPOCH ? NOT_LEADER_OR_FOLLOWER : errorCode
   return { errorCode: code, errorMessage: code === NONE ? null : errorMessage(code) }
 }
@@ -311,7 +311,7 @@ function lock({ partition, effects }: Step, { found, now, settings }: Event<'rec
 function acknowledge(at: Step, { request, memberId, ranges, now, settings }: Event<'acknowledge'>): void {
   const { partition, effects } = at
   if (partition.phase === 'closed') {
-    effects.push({ type: 'answer', request, verdict: verdictOf(NOT_LEADER_OR_FOLLOWER) })
+    effects.push({ type: 'respond', request, verdict: clientOutcome(NOT_LEADER_OR_FOLLOWER) })
     return
   }
   const renewedUntil = settings.mayRenew ? now + settings.lockMs : undefined
@@ -319,7 +319,7 @@ function acknowledge(at: Step, { request, memberId, ranges, now, settings }: Eve
   const { hasChanged, ...verdict } = partition.records!.acknowledge(ranges, { memberId, write, renewedUntil }, settings)
   if (verdict.errorCode === NONE) effects.push(SET_LOCK_TIMER)
   if (hasChanged) changed(at, request)
-  else effects.push({ type: 'answer', request, verdict })
+  else effects.push({ type: 'respond', request, verdict })
 }
 
 /** Schedules a state write. @param request  the id of a request that gets its response when the write completes */
@@ -340,9 +340,9 @@ function beginWrite({ partition, effects }: Step): void {
 
 function endWrite(at: Step, { errorCode }: Event<'stored'>): void {
   const { partition, effects } = at
-  const verdict = verdictOf(errorCode)
+  const verdict = clientOutcome(errorCode)
   partition.records!.stored(partition.writeCount, errorCode === NONE)
-  for (const request of partition.storing!) effects.push({ type: 'answer', request, verdict })
+  for (const request of partition.storing!) effects.push({ type: 'respond', request, verdict })
   partition.storing = undefined
   if (partition.deadLetters === undefined) writeDeadLetters(at)
   effects.push(SET_LOCK_TIMER, WAKE)

@@ -4,7 +4,7 @@ import type { ShareStart } from '../../config/config.ts'
 import { ShardTimer } from '../../coordinators/runtime/shard-timer.ts'
 import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
 import type { ShareKey } from '../../coordinators/share-state/records.ts'
-import type { ShareAnswer, ShareRequest } from '../../coordinators/share-state/shard.ts'
+import type { ShareRequest, ShareResponse } from '../../coordinators/share-state/shard.ts'
 import { type Clock, nextTurn, sleep, within } from '../../env/env.ts'
 import { TIME } from '../../limits/budgets.ts'
 import { KafkaError, NONE } from '../../protocol/errors.ts'
@@ -51,7 +51,7 @@ export class SharePartition {
   /** Fetch requests that wait for records to become available again. */
   readonly #waiting = new Set<() => void>()
   /** The callbacks of acknowledgement requests that wait for their result, by request id. */
-  readonly #unanswered = new Map<number, (verdict: Outcome) => void>()
+  readonly #pendingAcknowledgements = new Map<number, (verdict: Outcome) => void>()
   #requestCount = 0
   /** The state epoch from the share coordinator. It is sent with every write, so that stale writes are fenced. */
   #stateEpoch = -1
@@ -106,17 +106,17 @@ export class SharePartition {
   }
 
   /** Calls the function once, when records may have become available. @returns a function that ends the wait */
-  wait(goOn: () => void): () => void {
-    this.#waiting.add(goOn)
-    return () => void this.#waiting.delete(goOn)
+  wait(resume: () => void): () => void {
+    this.#waiting.add(resume)
+    return () => void this.#waiting.delete(resume)
   }
 
   /** Resolves when the acknowledgements are stored. */
   acknowledge(memberId: string, ranges: readonly Acknowledgement[]): Promise<Outcome> {
     const request = ++this.#requestCount
-    const answered = new Promise<Outcome>(resolve => this.#unanswered.set(request, resolve))
+    const result = new Promise<Outcome>(resolve => this.#pendingAcknowledgements.set(request, resolve))
     this.#step({ type: 'acknowledge', request, memberId, ranges, now: this.#o.clock.now(), settings: this.#o.settings() })
-    return answered
+    return result
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------ sessions
@@ -153,9 +153,9 @@ export class SharePartition {
 
   #perform(effect: SharePartitionEffect): void {
     switch (effect.type) {
-      case 'answer':
-        this.#unanswered.get(effect.request)!(effect.verdict)
-        this.#unanswered.delete(effect.request)
+      case 'respond':
+        this.#pendingAcknowledgements.get(effect.request)!(effect.verdict)
+        this.#pendingAcknowledgements.delete(effect.request)
         break
       case 'wake':
         this.#wake()
@@ -185,13 +185,13 @@ export class SharePartition {
   #wake(): void {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
-    for (const goOn of waiting) goOn()
+    for (const resume of waiting) resume()
   }
 
   async #load(): Promise<void> {
     const { replica, clock, settings } = this.#o
     const { log, highWatermark } = replica
-    const { errorCode, state } = await this.#ask({ type: 'lead', leaderEpoch: this.#state.leaderEpoch })
+    const { errorCode, state } = await this.#callCoordinator({ type: 'lead', leaderEpoch: this.#state.leaderEpoch })
     if (errorCode !== NONE) {
       this.#step({ type: 'loadFailed', errorCode })
       return
@@ -228,13 +228,13 @@ export class SharePartition {
   /** Writes the state to the share coordinator. @returns the error code */
   async #write(records: InFlightState): Promise<number> {
     const state = { ...records, stateEpoch: this.#stateEpoch, leaderEpoch: this.#state.leaderEpoch }
-    return (await this.#ask({ type: 'write', state })).errorCode
+    return (await this.#callCoordinator({ type: 'write', state })).errorCode
   }
 
-  async #ask(what: ShareRequest): Promise<ShareAnswer> {
+  async #callCoordinator(what: ShareRequest): Promise<ShareResponse> {
     const { states, key } = this.#o
-    const [answer] = await states.askWithRetries([{ key, what }], () => this.isValid)
-    return answer!
+    const [response] = await states.askWithRetries([{ key, what }], () => this.isValid)
+    return response!
   }
 
   /** Writes one range of dead letters. Always yields to the event loop, so that many ranges in a row cannot starve other work. */

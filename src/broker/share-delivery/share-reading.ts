@@ -22,8 +22,8 @@ import {
 import type { FetchWatch } from '../../replication/purgatory.ts'
 import type { Releasable } from '../../util/buffer-pool.ts'
 import type { Broker } from '../broker.ts'
-import type { ReadBudget } from '../fetch/answer-memory.ts'
 import { type FetchLimits, type Parking, park, readOrPark } from '../fetch/park.ts'
+import type { ReadBudget } from '../fetch/response-memory.ts'
 import type { RequestContext } from '../handler.ts'
 import type { AcquiredRange, OffsetRange } from './in-flight.ts'
 import type { SharePartition } from './share-partition.ts'
@@ -84,7 +84,7 @@ interface Reading {
 }
 
 /** The request checks whether to yield to other requests once per this many partitions. */
-const PART = 128
+const PARTITIONS_PER_CHECK = 128
 
 /** Reads and acquires records for a ShareFetch, waiting up to maxWaitMs. @returns undefined if the client has disconnected */
 export function readShares(
@@ -97,23 +97,23 @@ export function readShares(
   const { clock } = broker.env
   const { minBytes, maxWaitMs } = query
   const deadline = clock.now() + maxWaitMs
-  return readOrPark<readonly ShareRead[]>(broker, query, context, async (budget, occasion) => {
+  return readOrPark<readonly ShareRead[]>(broker, query, context, async (budget, reason) => {
     const reading = { broker, shares, query, context, isCommitted, budget }
     let pass = await readPass(reading)
     const unstarted = () => (start === 'earliest' ? [] : pass.awaited.filter(({ partition }) => partition.startOffset === undefined))
     if (unstarted().length > 0) {
       giveUp(pass)
-      budget.giveBack()
+      budget.release()
       await park(broker, untilStarted(unstarted()), context)
       pass = await readPass(reading)
     }
     // Acquire nothing on a closing connection. The member could not acknowledge the records, but their delivery count would still rise.
     const isLeaving = context.connection.isEnding === true
-    const isLast = isLeaving || occasion === 'answer now'
-    if (isLast || pass.failed.length > 0 || budget.answerBytes >= minBytes) {
-      const answer = [...pass.failed, ...lock(pass, isLeaving ? { ...query, maxRecords: 0 } : query, context)]
-      if (answer.length > 0 || isLast)
-        return { answer: [...answer, ...unstarted().map(({ target }) => refused(target, NOT_LEADER_OR_FOLLOWER))] }
+    const isLast = isLeaving || reason === 'respond now'
+    if (isLast || pass.failed.length > 0 || budget.responseBytes >= minBytes) {
+      const response = [...pass.failed, ...lock(pass, isLeaving ? { ...query, maxRecords: 0 } : query, context)]
+      if (response.length > 0 || isLast)
+        return { response: [...response, ...unstarted().map(({ target }) => refused(target, NOT_LEADER_OR_FOLLOWER))] }
     } else giveUp(pass)
     const watches = pass.awaited.map(({ watch }) => watch)
     const events = [...pass.awaited.map(({ partition }) => partition), ...pass.loads]
@@ -123,9 +123,9 @@ export function readShares(
 
 /** Builds a wait for these share partitions to load their state. New records do not end this wait. */
 function untilStarted(awaited: readonly Awaited[]): Parking {
-  const wait = (goOn: () => void) => {
+  const wait = (resume: () => void) => {
     let isWaiting = true
-    const end = () => isWaiting && goOn()
+    const end = () => isWaiting && resume()
     void Promise.all(awaited.map(({ partition }) => partition.started)).then(end)
     return () => void (isWaiting = false)
   }
@@ -140,7 +140,7 @@ async function readPass(reading: Reading): Promise<Pass> {
   const pass: Pass = { failed: [], slices: [], awaited: [], loads: [] }
   try {
     for (const [i, target] of query.targets.entries()) {
-      if (i > 0 && i % PART === 0 && context.slices.isOver(PART)) await context.slices.next()
+      if (i > 0 && i % PARTITIONS_PER_CHECK === 0 && context.slices.isOver(PARTITIONS_PER_CHECK)) await context.slices.next()
       const partition = open(reading, target)
       if (partition === undefined) continue
       if (typeof partition === 'number') pass.failed.push(refused(target, partition))
@@ -188,7 +188,7 @@ async function readSlice(
   const { replica } = partition
   const endOffset = endOffsetOf(partition, isCommitted)
   const maxBytes = budget.leftBytes
-  const brought = budget.reserve(maxBytes)
+  const commitRead = budget.reserve(maxBytes)
   const minOneBatch = pass.slices.length === 0 && budget.allowsOneBatch
   let log: LogSlice | undefined
   try {
@@ -196,10 +196,10 @@ async function readSlice(
     const aborted = isCommitted ? await replica.log.abortedWithin({ startOffset: fetchOffset, endOffset: log.nextOffset }) : []
     const batches = log.chunks.flatMap(batchesOf)
     pass.slices.push({ target, partition, fetchOffset, log, batches, aborted: batches.filter(each => isAborted(each, aborted)) })
-    brought(log.sizeBytes)
+    commitRead(log.sizeBytes)
     return log.sizeBytes
   } catch (error) {
-    brought(0)
+    commitRead(0)
     releaseAll(log?.bufferRefs ?? [])
     partition.giveUp()
     if (!(error instanceof KafkaError)) throw error

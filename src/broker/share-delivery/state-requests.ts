@@ -1,6 +1,6 @@
 // The common part of the APIs 83 to 87, by which a tool reads or repairs the stored states of a share group. They need CLUSTER_ACTION, and
 // go to the broker that FindCoordinator names. Brokers use a message of their own (src/coordinators/share-state/between-brokers.ts).
-import type { ShareAnswer, ShareRequest } from '../../coordinators/share-state/shard.ts'
+import type { ShareRequest, ShareResponse } from '../../coordinators/share-state/shard.ts'
 import type { ToolRequest } from '../../coordinators/share-state/tool-requests.ts'
 import {
   errorMessage,
@@ -26,31 +26,31 @@ interface Request<P> {
   readonly topics: readonly { readonly topicId: Uuid; readonly partitions: readonly P[] }[]
 }
 
-export async function answerStates<P extends Partition>(
+export async function handleStateRequest<P extends Partition>(
   broker: Broker,
   { groupId, topics }: Request<P>,
   context: RequestContext,
-  questionOf: (partition: P) => ShareRequest | ToolRequest,
+  requestOf: (partition: P) => ShareRequest | ToolRequest,
 ) {
   requireOnCluster(context, 'CLUSTER_ACTION')
   if (new Set(topics.map(({ topicId }) => topicId)).size < topics.length) throw new KafkaError(INVALID_REQUEST, 'A topic is named twice.')
   const results = []
   for (const { topicId, partitions } of topics) {
-    const answers = []
-    for (const asked of new Map(partitions.map(each => [each.partition, each])).values()) {
-      const key = { groupId, topicId, partition: asked.partition }
-      const errorCode = groupId === '' ? INVALID_REQUEST : check(broker, topicId, asked)
-      const [answer] = errorCode === NONE ? await broker.shares!.states.answer([{ key, what: questionOf(asked) }]) : []
-      answers.push(resultOf(asked, answer ?? { errorCode, state: null }))
-      if (context.slices.isOver(1 + (answer?.state?.runs.length ?? 0))) await context.slices.next()
+    const responses = []
+    for (const requested of new Map(partitions.map(each => [each.partition, each])).values()) {
+      const key = { groupId, topicId, partition: requested.partition }
+      const errorCode = groupId === '' ? INVALID_REQUEST : check(broker, topicId, requested)
+      const [response] = errorCode === NONE ? await broker.shares!.states.answer([{ key, what: requestOf(requested) }]) : []
+      responses.push(resultOf(requested, response ?? { errorCode, state: null }))
+      if (context.slices.isOver(1 + (response?.state?.runs.length ?? 0))) await context.slices.next()
     }
-    results.push({ topicId, partitions: answers })
+    results.push({ topicId, partitions: responses })
   }
   return { results }
 }
 
 export function refuseStates({ topics }: Request<Partition>, { errorCode }: { readonly errorCode: number }) {
-  const refused = (asked: Partition) => resultOf(asked, { errorCode, state: null })
+  const refused = (requested: Partition) => resultOf(requested, { errorCode, state: null })
   return { results: topics.map(({ topicId, partitions }) => ({ topicId, partitions: partitions.map(refused) })) }
 }
 
@@ -63,7 +63,7 @@ function check({ shares, image }: Broker, topicId: Uuid, { partition, leaderEpoc
 }
 
 /** Builds a partition's result with the fields of all five share state APIs. Each API encodes only its own fields. */
-function resultOf({ partition }: Partition, { errorCode, state }: ShareAnswer) {
+function resultOf({ partition }: Partition, { errorCode, state }: ShareResponse) {
   return {
     partition,
     errorCode,

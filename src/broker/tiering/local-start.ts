@@ -4,30 +4,30 @@ import { KafkaError } from '../../protocol/errors.ts'
 import { arr, bool, bytes, i32, i64, schema, uuid } from '../../protocol/schema.ts'
 import type { Broker } from '../broker.ts'
 
-const QUESTION = schema('question about the local start of a log', '0', {
+const REQUEST = schema('question about the local start of a log', '0', {
   flex: 0,
   fields: { topicId: uuid, partition: i32, leaderEpoch: i32, skipsArchived: bool },
 })
-const ANSWER = schema('local start of a log', '0', {
+const RESPONSE = schema('local start of a log', '0', {
   flex: 0,
   fields: {
     /** At most one entry. Empty if this broker is not the leader in the requested epoch, or has no remote records. */
     starts: arr({ logStartOffset: i64, localStartOffset: i64, epochs: arr({ epoch: i32, startOffset: i64 }), producers: bytes }),
   },
 })
-export const LOCAL_START = codecOfSchemas(QUESTION, ANSWER)
+export const LOCAL_START = codecOfSchemas(REQUEST, RESPONSE)
 
-type Question = ReturnType<typeof LOCAL_START.request.decode>
-type Answer = ReturnType<typeof LOCAL_START.response.decode>
+type Request = ReturnType<typeof LOCAL_START.request.decode>
+type Response = ReturnType<typeof LOCAL_START.response.decode>
 
-export async function answerLocalStart({ image, replicas }: Broker, question: Question): Promise<Answer> {
-  const topic = image.topicsById.get(question.topicId)
-  const replica = topic && replicas.leaderOf(topic, question.partition, question.leaderEpoch)
+export async function handleLocalStart({ image, replicas }: Broker, request: Request): Promise<Response> {
+  const topic = image.topicsById.get(request.topicId)
+  const replica = topic && replicas.leaderOf(topic, request.partition, request.leaderEpoch)
   if (replica === undefined || typeof replica === 'number') return { starts: [] }
   const { tiers } = replica.log
   try {
-    const start = await tiers.localStart(question.skipsArchived ? tiers.archivedOffset(replica.lastStableOffset) : -1)
-    const isCurrent = start !== undefined && replica.leader?.leaderEpoch === question.leaderEpoch
+    const start = await tiers.localStart(request.skipsArchived ? tiers.archivedOffset(replica.lastStableOffset) : -1)
+    const isCurrent = start !== undefined && replica.leader?.leaderEpoch === request.leaderEpoch
     return { starts: isCurrent ? [{ ...start, epochs: [...start.epochs] }] : [] }
   } catch (error) {
     // The log is unreadable, and has already reported the error.

@@ -9,7 +9,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 
 /** Number of partitions that query the object store concurrently. */
-const AT_ONCE = 8
+const CONCURRENCY = 8
 
 type TieringBroker = Pick<Broker, 'env' | 'nodeId' | 'config' | 'image' | 'replicas' | 'grants'>
 
@@ -72,9 +72,9 @@ export class TieringTask {
     if (isDue) for (const topic of new Set(queue.map(replica => replica.topic))) this.#warnOfCompaction(topic)
     const work = async () => {
       for (let replica = queue.pop(); replica !== undefined && this.#phase !== 'closed'; replica = queue.pop())
-        await this.#tend(replica, isDue)
+        await this.#applyLocalRetention(replica, isDue)
     }
-    await Promise.all(Array.from({ length: AT_ONCE }, work))
+    await Promise.all(Array.from({ length: CONCURRENCY }, work))
   }
 
   /**
@@ -92,7 +92,7 @@ export class TieringTask {
     })
   }
 
-  async #tend(replica: LocalReplica, mayRoll: boolean): Promise<void> {
+  async #applyLocalRetention(replica: LocalReplica, mayRoll: boolean): Promise<void> {
     const { log } = replica
     const { copies } = log.tiers
     if (copies === undefined) return

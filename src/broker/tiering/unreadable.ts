@@ -19,8 +19,8 @@ export const UNREADABLE = codecOfSchemas(
   schema('answer about remote records', '0', { flex: 0, fields: { partitions: arr(PARTITION) } }),
 )
 
-type Question = ReturnType<typeof UNREADABLE.request.decode>
-type Answer = ReturnType<typeof UNREADABLE.response.decode>
+type Request = ReturnType<typeof UNREADABLE.request.decode>
+type Response = ReturnType<typeof UNREADABLE.response.decode>
 
 const POLL_MS = 500
 /** The backoff between requests to the other replicas, while none of them can read more than this leader. */
@@ -32,9 +32,9 @@ function unreadableCount(archive: BrokerArchive | undefined, replica: LocalRepli
   return archive?.remote === undefined ? localStartOffset - logStartOffset : archive.unreadableCount(replica)
 }
 
-export async function answerUnreadable({ replicas }: Broker, archive: BrokerArchive | undefined, question: Question): Promise<Answer> {
+export async function handleUnreadable({ replicas }: Broker, archive: BrokerArchive | undefined, request: Request): Promise<Response> {
   const better = () =>
-    question.partitions.filter(({ topicId, partition, unreadableCount: count }) => {
+    request.partitions.filter(({ topicId, partition, unreadableCount: count }) => {
       const replica = replicas.replicaOf(topicId, partition)
       return replica !== undefined && unreadableCount(archive, replica) < count
     })
@@ -43,21 +43,21 @@ export async function answerUnreadable({ replicas }: Broker, archive: BrokerArch
   return { partitions: better() }
 }
 
-interface GiveWayOptions {
+interface YieldLeadershipOptions {
   readonly archive: BrokerArchive | undefined
   readonly yieldLeadership: (leader: Omit<ClosedLeader, 'brokerId' | 'brokerEpoch'>) => Promise<unknown>
 }
 
-export class GiveWayTask {
+export class YieldLeadershipTask {
   readonly #broker: Broker
-  readonly #o: GiveWayOptions
+  readonly #o: YieldLeadershipOptions
   readonly #pause = new GrowingPause(PAUSES)
   /** Undefined after `close`. */
   #timer: Timer | undefined
   /** Identifies the partitions, epochs and ISRs of the last request, and says when the same request may be repeated. */
-  #asked = { key: '', untilMs: 0 }
+  #lastRequest = { key: '', untilMs: 0 }
 
-  constructor(broker: Broker, o: GiveWayOptions) {
+  constructor(broker: Broker, o: YieldLeadershipOptions) {
     this.#broker = broker
     this.#o = o
     this.#wait()
@@ -86,19 +86,19 @@ export class GiveWayTask {
         return { replica, topic, topicId, partition, leaderEpoch, others, unreadableCount: unreadableCount(this.#o.archive, replica) }
       })
     const key = lacking.map(({ topicId, partition, leaderEpoch, others }) => `${topicId} ${partition} ${leaderEpoch} ${others}`).join()
-    if (key !== this.#asked.key) this.#pause.reset()
-    else if (env.clock.now() < this.#asked.untilMs) return
-    this.#asked = { key, untilMs: env.clock.now() + this.#pause.next() }
-    const answers = new Map<number, Answer | undefined>()
-    const asking = [...new Set(lacking.flatMap(({ others }) => others))].map(async id => {
-      answers.set(id, await this.#broker.ask(id, 'unreadable', { partitions: lacking.filter(({ others }) => others.includes(id)) }))
+    if (key !== this.#lastRequest.key) this.#pause.reset()
+    else if (env.clock.now() < this.#lastRequest.untilMs) return
+    this.#lastRequest = { key, untilMs: env.clock.now() + this.#pause.next() }
+    const responses = new Map<number, Response | undefined>()
+    const requests = [...new Set(lacking.flatMap(({ others }) => others))].map(async id => {
+      responses.set(id, await this.#broker.request(id, 'unreadable', { partitions: lacking.filter(({ others }) => others.includes(id)) }))
     })
-    await Promise.all(asking)
+    await Promise.all(requests)
     // Probe the object store again, so that a single failed read does not cause a leader change.
-    if ([...answers.values()].some(answer => answer?.partitions.length)) await this.#o.archive?.checkStore()
+    if ([...responses.values()].some(response => response?.partitions.length)) await this.#o.archive?.checkStore()
     for (const { replica, topic, topicId, partition, leaderEpoch, others } of lacking) {
       const successors = others.filter(id =>
-        answers.get(id)?.partitions.some(each => each.topicId === topicId && each.partition === partition),
+        responses.get(id)?.partitions.some(each => each.topicId === topicId && each.partition === partition),
       )
       if (successors.length === 0 || this.#timer === undefined) continue
       if (unreadableCount(this.#o.archive, replica) === 0) continue

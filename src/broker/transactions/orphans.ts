@@ -62,7 +62,7 @@ export async function endOrphan(broker: Broker, orphan: Orphan): Promise<{ isEnd
   if (producer === undefined) return { isEnded: true }
   const { transactionFirstOffset: startOffset, epoch } = producer
   const isOpen = startOffset >= 0 && startOffset < endOffset
-  const found = await askCoordinators(broker, { topic, partition, producerId, producerEpoch: epoch })
+  const found = await queryCoordinators(broker, { topic, partition, producerId, producerEpoch: epoch })
   if (found === undefined || replica.leaderEpoch !== leaderEpoch) return { isEnded: false }
   if (!isOpen) return { isEnded: !found.isBehind && replica.lastStableOffset >= Math.min(endOffset, log.logEndOffset) }
   if (found.isAwaited || producer.transactionFirstOffset !== startOffset || producer.epoch !== epoch) return { isEnded: false }
@@ -82,16 +82,16 @@ export async function endOrphan(broker: Broker, orphan: Orphan): Promise<{ isEnd
 }
 
 /** Asks all transaction coordinators about a producer. @returns undefined if any of them cannot give a reliable result */
-async function askCoordinators(broker: Broker, search: Omit<Search, 'statePartitions'>): Promise<Found | undefined> {
+async function queryCoordinators(broker: Broker, search: Omit<Search, 'statePartitions'>): Promise<Found | undefined> {
   const { topics, brokers } = broker.image
   const partitions = topics.get(TRANSACTIONS_TOPIC)?.partitions ?? []
   // Wait while any replica of __transaction_state is down: it may come back with the records of this transaction.
   if (partitions.some(({ leader, replicas }) => leader === -1 || replicas.some(id => brokers.get(id)?.fenced))) return undefined
-  const asked = [...new Set(partitions.map(({ leader }) => leader))].map(id => {
+  const requests = [...new Set(partitions.map(({ leader }) => leader))].map(id => {
     const statePartitions = partitions.filter(({ leader }) => leader === id).map(({ partition }) => partition)
-    return broker.ask(id, 'findTransaction', { ...search, statePartitions })
+    return broker.request(id, 'findTransaction', { ...search, statePartitions })
   })
-  const all = await Promise.all(asked)
+  const all = await Promise.all(requests)
   if (all.some(found => found?.errorCode !== NONE)) return undefined
   return { errorCode: NONE, isAwaited: all.some(found => found?.isAwaited), isBehind: all.some(found => found?.isBehind) }
 }

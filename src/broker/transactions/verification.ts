@@ -47,7 +47,7 @@ export interface FirstBatch {
 }
 
 /** The coordinator's verification result. It is no longer valid once the transaction has ended (`verification.isOver`). */
-export interface Verified {
+export interface VerificationResult {
   readonly errorCode: number
   readonly verification: Verification
 }
@@ -60,13 +60,13 @@ const FIRST_VERSION_WITH_ABORTABLE = 11
 const MAX_WAIT_MS = 100
 /** Longest wait after an election, while the next coordinator reads its log. */
 const MAX_LOAD_MS = 250
-const AGAIN_MS = 20
+const RETRY_MS = 20
 
 /**
  * Transient coordinator errors. Produce reports them as NOT_ENOUGH_REPLICAS, because old clients would not retry them properly, or would
  * mistake them for a leader change.
  */
-const PASSING: ReadonlySet<number> = new Set([
+const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   NETWORK_EXCEPTION,
   COORDINATOR_LOAD_IN_PROGRESS,
   COORDINATOR_NOT_AVAILABLE,
@@ -79,8 +79,8 @@ export async function verifyAll(
   broker: Broker,
   transactions: TransactionPartitions,
   { transactionalId, version, batches }: { transactionalId: string; version: number; batches: readonly FirstBatch[] },
-): Promise<ReadonlyMap<LocalReplica, Verified>> {
-  const verified = new Map<LocalReplica, Verified>()
+): Promise<ReadonlyMap<LocalReplica, VerificationResult>> {
+  const verified = new Map<LocalReplica, VerificationResult>()
   const verifyOnly = version < FIRST_VERSION_THAT_ADDS
   // A marker with `markerEpoch` or higher cancels the verification. From Produce v12 on, ending a transaction bumps the epoch. For a batch
   // with epoch 5, a marker with epoch 5 then belongs to the previous transaction, and only epoch 6 ends this one.
@@ -122,20 +122,21 @@ function groupsOf<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
 
 async function withRetries(
   { env: { clock }, departures }: Broker,
-  ask: () => Promise<ReadonlyMap<string, number>>,
+  send: () => Promise<ReadonlyMap<string, number>>,
 ): Promise<ReadonlyMap<string, number>> {
   let until = clock.now() + MAX_WAIT_MS
   let isAfterElection = false
   for (;;) {
-    const errors = await ask()
+    const errors = await send()
     const codes = [...errors.values()]
-    const isAway = codes.some(code => PASSING.has(code))
-    const elected = isAway && !isAfterElection ? departures.newLeaders() : undefined
+    const isUnavailable = codes.some(code => TRANSIENT_ERRORS.has(code))
+    const elected = isUnavailable && !isAfterElection ? departures.newLeaders() : undefined
     if (elected !== undefined) {
       await elected
       isAfterElection = true
       until = clock.now() + MAX_LOAD_MS
-    } else if (clock.now() < until && (codes.includes(CONCURRENT_TRANSACTIONS) || (isAway && isAfterElection))) await sleep(clock, AGAIN_MS)
+    } else if (clock.now() < until && (codes.includes(CONCURRENT_TRANSACTIONS) || (isUnavailable && isAfterElection)))
+      await sleep(clock, RETRY_MS)
     else return errors
   }
 }
@@ -145,5 +146,5 @@ function errorFor(version: number, errorCode: number): number {
   if (errorCode === PRODUCER_FENCED) return INVALID_PRODUCER_EPOCH
   if (errorCode === TRANSACTION_ABORTABLE && version < FIRST_VERSION_WITH_ABORTABLE) return INVALID_TXN_STATE
   if (errorCode === CONCURRENT_TRANSACTIONS && version < FIRST_VERSION_THAT_ADDS) return NOT_ENOUGH_REPLICAS
-  return PASSING.has(errorCode) ? NOT_ENOUGH_REPLICAS : errorCode
+  return TRANSIENT_ERRORS.has(errorCode) ? NOT_ENOUGH_REPLICAS : errorCode
 }

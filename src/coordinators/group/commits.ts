@@ -7,7 +7,7 @@ import { mergeTopics } from './existing-partitions.ts'
 import type { CommittingProducer, OffsetRecord } from './records.ts'
 
 export type CommitRequest = RequestOf<typeof OffsetCommit>
-export interface CommitAnswer {
+export interface CommitResponse {
   readonly topics: readonly {
     readonly name: string
     /** The zero UUID if the request has names only. */
@@ -40,7 +40,7 @@ export function commitRecords(
 }
 
 /** The answer is built when it is sent; until then only the request is in memory. */
-export function acceptedCommit({ topics }: CommitRequest, metadataMaxBytes: number): CommitAnswer {
+export function acceptedCommit({ topics }: CommitRequest, metadataMaxBytes: number): CommitResponse {
   const codeOf = (metadata: string | null) => ((metadata?.length ?? 0) > metadataMaxBytes ? OFFSET_METADATA_TOO_LARGE : NONE)
   return {
     topics: topics.map(({ name, topicId, partitions }) => ({
@@ -52,7 +52,7 @@ export function acceptedCommit({ topics }: CommitRequest, metadataMaxBytes: numb
 }
 
 /** An answer with the same error for all partitions of the request. */
-export function refusedCommit({ topics }: Pick<CommitRequest, 'topics'>, errorCode: number): CommitAnswer {
+export function refusedCommit({ topics }: Pick<CommitRequest, 'topics'>, errorCode: number): CommitResponse {
   return {
     topics: topics.map(({ name, topicId, partitions }) => ({
       name,
@@ -63,6 +63,6 @@ export function refusedCommit({ topics }: Pick<CommitRequest, 'topics'>, errorCo
 }
 
 /** The answer for topics with unknown ids. As in Kafka, each id is in it once, however often the request has it. */
-export function refusedIds(topics: CommitRequest['topics']): CommitAnswer['topics'] {
+export function refusedIds(topics: CommitRequest['topics']): CommitResponse['topics'] {
   return mergeTopics(refusedCommit({ topics }, UNKNOWN_TOPIC_ID).topics, ({ topicId }) => topicId)
 }

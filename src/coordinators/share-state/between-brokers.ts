@@ -5,7 +5,7 @@ import { ProtocolError } from '../../protocol/errors.ts'
 import { arr, i8, i16, i32, i64, schema, str, uuid } from '../../protocol/schema.ts'
 import { decodeVersioned, encodeVersioned } from '../../protocol/stored/versioned.ts'
 import type { ShareKey, ShareState } from './records.ts'
-import type { ShareAnswer, ShareRequest } from './shard.ts'
+import type { ShareRequest, ShareResponse } from './shard.ts'
 
 export interface ShareQuestion {
   readonly key: ShareKey
@@ -35,7 +35,7 @@ const ANSWERS = schema('answers about share groups', '0', {
 
 const UNUSED: ShareState = { stateEpoch: -1, leaderEpoch: -1, startOffset: -1, doneCount: -1, runs: [] }
 
-export const SHARE_STATES: MessageCodec<readonly ShareQuestion[], readonly ShareAnswer[]> = {
+export const SHARE_STATES: MessageCodec<readonly ShareQuestion[], readonly ShareResponse[]> = {
   request: { encode: questions => [encodeQuestions(questions)], decode: decodeQuestions },
   response: { encode: answers => [encodeAnswers(answers)], decode: decodeAnswers },
 }
@@ -58,13 +58,13 @@ export function decodeQuestions(bytes: Buffer): ShareQuestion[] {
   })
 }
 
-export function encodeAnswers(answers: readonly ShareAnswer[]): Buffer {
+export function encodeAnswers(answers: readonly ShareResponse[]): Buffer {
   return encodeVersioned(ANSWERS, 0, {
     answers: answers.map(({ errorCode, state }) => ({ errorCode, states: state === null ? [] : [state] })),
   })
 }
 
 /** @throws ProtocolError when the bytes are damaged */
-export function decodeAnswers(bytes: Buffer): ShareAnswer[] {
+export function decodeAnswers(bytes: Buffer): ShareResponse[] {
   return decodeVersioned(ANSWERS, bytes).value.answers.map(({ errorCode, states }) => ({ errorCode, state: states[0] ?? null }))
 }

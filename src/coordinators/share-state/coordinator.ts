@@ -9,21 +9,21 @@ import { COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NONE, NOT_COOR
 import { CoordinatorRuntime, partitionOfKey } from '../runtime/coordinator-runtime.ts'
 import type { ShareQuestion } from './between-brokers.ts'
 import { SHARE_TOPIC, type ShareKey, textOf } from './records.ts'
-import { type ShareAnswer, type ShareRequest, ShareShard } from './shard.ts'
+import { type ShareRequest, type ShareResponse, ShareShard } from './shard.ts'
 import type { ToolRequest } from './tool-requests.ts'
 
 /** The feature with which a cluster allows share groups. */
 export const SHARE_VERSION = 'share.version'
 
-type AsksForStates = MessageSender<'shareStates', readonly ShareQuestion[], readonly ShareAnswer[]>
+type AsksForStates = MessageSender<'shareStates', readonly ShareQuestion[], readonly ShareResponse[]>
 
 const MAINTENANCE_MS = 600_000
 const RETRY_MS = 100
 /** Tries of a question whose coordinator is moving to another broker. */
 const ATTEMPTS = 30
 const MOVING: ReadonlySet<number> = new Set([NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, COORDINATOR_LOAD_IN_PROGRESS])
-const UNAVAILABLE: ShareAnswer = { errorCode: COORDINATOR_NOT_AVAILABLE, state: null }
-const NO_STATE: ShareAnswer = { errorCode: NONE, state: null }
+const UNAVAILABLE: ShareResponse = { errorCode: COORDINATOR_NOT_AVAILABLE, state: null }
+const NO_STATE: ShareResponse = { errorCode: NONE, state: null }
 
 export class ShareCoordinator {
   /** The broker reports to it which partitions it leads. */
@@ -68,11 +68,11 @@ export class ShareCoordinator {
   }
 
   /** Asks the brokers that keep the states. @returns an answer for each question, in their order */
-  async ask(questions: readonly ShareQuestion[]): Promise<ShareAnswer[]> {
+  async ask(questions: readonly ShareQuestion[]): Promise<ShareResponse[]> {
     const partitions = this.#image().topics.get(SHARE_TOPIC)?.partitions
     if (partitions === undefined)
       return questions.map(({ what }) => (what.type === 'read' || what.type === 'delete' ? NO_STATE : UNAVAILABLE))
-    const answers: ShareAnswer[] = questions.map(() => UNAVAILABLE)
+    const answers: ShareResponse[] = questions.map(() => UNAVAILABLE)
     const byBroker = new Map<number, number[]>()
     questions.forEach(({ key }, i) => {
       const { leader } = partitions[partitionOfKey(textOf(key), partitions.length)]!
@@ -83,7 +83,7 @@ export class ShareCoordinator {
     byBroker.delete(-1)
     const asked = [...byBroker].map(async ([brokerId, indexes]) => {
       const own = indexes.map(i => questions[i]!)
-      const found = await this.#broker!.ask(brokerId, 'shareStates', own)
+      const found = await this.#broker!.request(brokerId, 'shareStates', own)
       indexes.forEach((i, n) => void (answers[i] = found?.[n] ?? UNAVAILABLE))
     })
     await Promise.all(asked)
@@ -91,7 +91,7 @@ export class ShareCoordinator {
   }
 
   /** As `ask`, but repeats the questions whose coordinator is moving, loading or not yet elected, for about 3 s. */
-  async askWithRetries(questions: readonly ShareQuestion[], isWanted: () => boolean = () => true): Promise<ShareAnswer[]> {
+  async askWithRetries(questions: readonly ShareQuestion[], isWanted: () => boolean = () => true): Promise<ShareResponse[]> {
     const answers = await this.ask(questions)
     for (let attempt = 1; attempt < ATTEMPTS && isWanted(); attempt++) {
       const open = answers.flatMap(({ errorCode }, i) => (MOVING.has(errorCode) ? [i] : []))
@@ -104,10 +104,10 @@ export class ShareCoordinator {
   }
 
   /** Answers for the states that this broker keeps. */
-  answer(questions: readonly { readonly key: ShareKey; readonly what: ShareRequest | ToolRequest }[]): Promise<ShareAnswer[]> {
+  answer(questions: readonly { readonly key: ShareKey; readonly what: ShareRequest | ToolRequest }[]): Promise<ShareResponse[]> {
     const count = this.#image().topics.get(SHARE_TOPIC)?.partitions.length
     const answers = questions.map(({ key, what }) =>
-      this.runtime.ask<ShareAnswer>(count === undefined ? undefined : partitionOfKey(textOf(key), count), {
+      this.runtime.ask<ShareResponse>(count === undefined ? undefined : partitionOfKey(textOf(key), count), {
         decide: (shard, request, at) => shard.request({ request, key, what }, at),
         // A leader has one write under way for each partition. All other requests see the writes before them.
         sharesBatch: what.type === 'write',

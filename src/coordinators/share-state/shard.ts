@@ -20,7 +20,7 @@ export type ShareRequest =
   | { readonly type: 'read' }
   | { readonly type: 'delete' }
 
-export interface ShareAnswer {
+export interface ShareResponse {
   readonly errorCode: number
   /** Null: there is none. */
   readonly state: ShareState | null
@@ -86,12 +86,12 @@ export class ShareShard implements CoordinatorShard<ShareRecord> {
     else this.#records.set(textOf(record), record)
   }
 
-  /** Answers with a `ShareAnswer`. */
+  /** Answers with a `ShareResponse`. */
   request(o: { request: RequestToken; key: ShareKey; what: ShareRequest | ToolRequest }, at: Instant): readonly ShareEffect[] {
     const { request, key, what } = o
     const before = this.#records.get(textOf(key))?.value ?? null
     const decided = decide(before, what, at.wallTime)
-    const body: ShareAnswer = typeof decided === 'number' ? { errorCode: decided, state: null } : { errorCode: NONE, state: decided }
+    const body: ShareResponse = typeof decided === 'number' ? { errorCode: decided, state: null } : { errorCode: NONE, state: decided }
     const settle = (error: number): ShareEffect[] => [
       { type: 'answer', request, body: error === NONE ? body : { errorCode: appendErrorToClient(error), state: null } },
     ]

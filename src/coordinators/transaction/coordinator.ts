@@ -61,7 +61,7 @@ export class TransactionCoordinator {
     this.#image = o.image
     this.#markers = new MarkerWriter(env.clock, {
       image: o.image,
-      send: (brokerId, request) => this.#open.ask(brokerId, 'writeMarkers', request),
+      send: (brokerId, request) => this.#open.request(brokerId, 'writeMarkers', request),
     })
     const settings = () => {
       const config = o.config()
@@ -149,7 +149,7 @@ export class TransactionCoordinator {
     if (coordinatorId === this.#nodeId) return this.#addHere(added)
     const transaction = { ...added, topics: added.topics.map(({ name, partitions }) => ({ name, partitions: [...partitions] })) }
     const unused = { v3AndBelowTransactionalId: '', v3AndBelowProducerId: -1, v3AndBelowProducerEpoch: -1, v3AndBelowTopics: [] }
-    const answer = await this.#open.ask(coordinatorId, 'addPartitions', { transactions: [transaction], ...unused })
+    const answer = await this.#open.request(coordinatorId, 'addPartitions', { transactions: [transaction], ...unused })
     const [result] = answer?.resultsByTransaction ?? []
     const codes = new Map<string, number>()
     for (const { name, resultsByPartition } of result?.topicResults ?? []) {

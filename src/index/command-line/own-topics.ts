@@ -1,5 +1,5 @@
 // Topics of a node in this process.
-import { ask } from '../../broker/direct-requests.ts'
+import { requestDirectly } from '../../broker/direct-requests.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { KafkaError, NONE } from '../../protocol/errors.ts'
 import type { NewTopic } from '../client.ts'
@@ -17,7 +17,7 @@ export async function createTopicIn(
 ): Promise<void> {
   const pairs = Object.entries(configs).map(([key, value]) => ({ name: key, value: String(value) }))
   const topic = { name, numPartitions, replicationFactor, assignments: [], configs: pairs }
-  const { topics } = await ask(brokerOf(node), CreateTopics, { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: false })
+  const { topics } = await requestDirectly(brokerOf(node), CreateTopics, { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: false })
   const { errorCode = NONE, errorMessage } = topics[0]!
   if (errorCode !== NONE) throw new KafkaError(errorCode, errorMessage ?? undefined)
 }

@@ -17,7 +17,7 @@ export interface MessageCodec<Request, Response> {
 /** A broker, as a part below src/broker sees it that sends one kind of message. */
 export interface MessageSender<Name extends string, Request, Response> {
   /** Asks a broker, which may be this one. @returns undefined when another broker gave no answer */
-  ask(brokerId: number, name: Name, request: Request): Promise<Response | undefined>
+  request(brokerId: number, name: Name, request: Request): Promise<Response | undefined>
 }
 
 /** Ottla's own messages, in version 0. */

@@ -2,14 +2,13 @@
 //   openStorage: the logs on disk → openReplicas: the parts that follow the metadata log → openBroker: the parts that handlers use →
 //   recover: opens the log of each partition → listen: binds the sockets → register: a new broker epoch → serve: answers requests.
 // The sockets are bound before the registration, because it contains their ports. Requests that arrive in between wait
-// (src/broker/gate.ts). The parts are closed in the reverse order.
+// (src/broker/startup-gate.ts). The parts are closed in the reverse order.
 
 import type { Broker } from '../../broker/broker.ts'
 import { DiskBudget } from '../../broker/disk-budget/disk-budget.ts'
 import { Grants } from '../../broker/disk-budget/grants.ts'
 import type { BudgetSettings } from '../../broker/disk-budget/settings.ts'
 import { Dispatcher, givesWay, isHeavy, mayOverlap } from '../../broker/dispatch.ts'
-import { Gate } from '../../broker/gate.ts'
 import type { Interceptor } from '../../broker/handler.ts'
 import { clientLimits } from '../../broker/limits/client-limits.ts'
 import type { SignedTokens } from '../../broker/logins.ts'
@@ -17,7 +16,8 @@ import type { BrokerArchive, OpenArchive } from '../../broker/maintenance/archiv
 import { CompactionTask } from '../../broker/maintenance/compaction.ts'
 import { expireProducers } from '../../broker/maintenance/producer-expiry.ts'
 import { RetentionTask } from '../../broker/maintenance/retention.ts'
-import { GiveWayTask } from '../../broker/tiering/unreadable.ts'
+import { StartupGate } from '../../broker/startup-gate.ts'
+import { YieldLeadershipTask } from '../../broker/tiering/unreadable.ts'
 import {
   type Config,
   certificateUsers,
@@ -127,7 +127,7 @@ interface Recovered extends JudgedLogs {
 }
 
 interface Listening {
-  readonly gate: Gate
+  readonly gate: StartupGate
   readonly server: Server
 }
 
@@ -343,7 +343,7 @@ async function listen(env: Env, o: BrokerRoleOptions, serving: Serving): Promise
   const quotas = openQuotas(member.publisher)
   const allowsUnstable = config['unstable.api.versions.enable']
   const dispatcher = new Dispatcher(broker, { fail: lifetime.fail, intercept, authorizer, quotas, logins, allowsUnstable })
-  const gate = new Gate(env, request => dispatcher.receive(request))
+  const gate = new StartupGate(env, request => dispatcher.receive(request))
   const idleTimeoutMs = config['connections.max.idle.ms']
   const server = await Server.open(env, {
     listeners: listeners.map(each => ({ ...each, tls: keys.of(each), userOf: certificateUsers(config, each) })),
@@ -441,7 +441,7 @@ function serve(env: Env, { config, lifetime, diskSpace }: BrokerRoleOptions, { b
 
 function watchRemoteRecords(env: Env, o: BrokerRoleOptions, { broker, archive, registration }: Serving): void {
   if (o.member.others === undefined || (archive?.remote === undefined && tieredTopicsOf(broker.image).length === 0)) return
-  const task = new GiveWayTask(broker, {
+  const task = new YieldLeadershipTask(broker, {
     archive,
     yieldLeadership: leader => yieldLeadership(env, o, { ...leader, brokerEpoch: registration.brokerEpoch }),
   })

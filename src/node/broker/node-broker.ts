@@ -5,12 +5,12 @@ import { type BrokerNetwork, Messenger } from '../../broker/between-brokers/mess
 import type { Broker, BrokerEndpoint } from '../../broker/broker.ts'
 import { Departures, type DeparturesOptions } from '../../broker/departures/departures.ts'
 import type { Grants } from '../../broker/disk-budget/grants.ts'
-import { AnswerMemory } from '../../broker/fetch/answer-memory.ts'
 import { FetchSessions } from '../../broker/fetch/fetch-sessions.ts'
-import { Confirmations } from '../../broker/leadership-proof.ts'
+import { ResponseMemory } from '../../broker/fetch/response-memory.ts'
+import { MetadataConfirmations } from '../../broker/leadership-proof.ts'
 import type { BrokerArchive } from '../../broker/maintenance/archive.ts'
 import type { Certificates } from '../../broker/maintenance/certificate-settings.ts'
-import { type Created, type NewTopic, TopicCreation } from '../../broker/maintenance/topic-creation.ts'
+import { type CreationResult, type NewTopic, TopicCreation } from '../../broker/maintenance/topic-creation.ts'
 import { type ProducerIdBlock, ProducerIds } from '../../broker/producer-ids.ts'
 import { DeadLetters } from '../../broker/share-delivery/dead-letters.ts'
 import { ShareSessions } from '../../broker/share-delivery/share-sessions.ts'
@@ -53,13 +53,13 @@ export class NodeBroker implements Broker {
   readonly fetchSessions: FetchSessions
   readonly groups: GroupCoordinator
   readonly deadLetters: DeadLetters
-  readonly answerMemory: AnswerMemory
+  readonly responseMemory: ResponseMemory
   readonly readMemory: ReadMemory
   readonly remote: RemoteStorage | undefined
   readonly diskSpace: DiskSpace
   readonly grants: Grants
   readonly departures: Departures
-  readonly confirmations: Confirmations = new Confirmations(this)
+  readonly confirmations: MetadataConfirmations = new MetadataConfirmations(this)
   readonly certificates: Certificates
   readonly directory: string
   readonly topicCreation: TopicCreation
@@ -143,7 +143,7 @@ export class NodeBroker implements Broker {
       evictionMs: FETCH_SESSION_EVICTION_MS,
       randomId: () => 1 + env.random.integer(0x7fffffff),
     })
-    this.answerMemory = new AnswerMemory(o.unsentBytes, env)
+    this.responseMemory = new ResponseMemory(o.unsentBytes, env)
     this.readMemory = new ReadMemory(env)
     this.topicCreation = new TopicCreation(env, topic => this.#createTopic(topic))
   }
@@ -169,11 +169,11 @@ export class NodeBroker implements Broker {
     this.#stopsParking = true
   }
 
-  ask<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined> {
-    return this.#messenger.ask(brokerId, name, request)
+  request<N extends MessageName>(brokerId: number, name: N, request: RequestTo<N>): Promise<ResponseTo<N> | undefined> {
+    return this.#messenger.request(brokerId, name, request)
   }
 
-  async agreed<T>(answer: Promise<OperationResult<T>>): Promise<T> {
+  async afterApplied<T>(answer: Promise<OperationResult<T>>): Promise<T> {
     const { response, offset } = await answer
     await this.#publisher.whenApplied(offset)
     return response
@@ -209,7 +209,7 @@ export class NodeBroker implements Broker {
   }
 
   async #allocateProducerIds(brokerEpoch: number): Promise<ProducerIdBlock> {
-    const { errorCode, errorMessage, ...block } = await this.agreed(
+    const { errorCode, errorMessage, ...block } = await this.afterApplied(
       this.controller.allocateProducerIds({ brokerId: this.nodeId, brokerEpoch }),
     )
     if (errorCode !== NONE) throw new KafkaError(errorCode, errorMessage ?? undefined)
@@ -232,14 +232,14 @@ export class NodeBroker implements Broker {
     }
   }
 
-  async #createTopic(topic: NewTopic): Promise<Created> {
+  async #createTopic(topic: NewTopic): Promise<CreationResult> {
     const settings = this.#settingsOf(topic)
     const request = {
       topics: [{ ...settings, configs: [...settings.configs], assignments: [] }],
       timeoutMs: CREATION_TIMEOUT_MS,
       validateOnly: false,
     }
-    const { topics } = await this.agreed(this.controller.createTopics(request))
+    const { topics } = await this.afterApplied(this.controller.createTopics(request))
     const { errorCode, errorMessage, topicId } = topics[0]!
     if (topicId !== undefined) await this.replicas.settledWithin([topicId], CREATION_TIMEOUT_MS)
     return { errorCode: errorCode ?? NONE, errorMessage: errorMessage ?? null }

@@ -1,5 +1,5 @@
 // Connects the replicas of a broker with its node: the controller, the other brokers, and the settings of followers.
-import { askOther } from '../../broker/between-brokers/messenger.ts'
+import { requestFromPeer } from '../../broker/between-brokers/messenger.ts'
 import type { Config } from '../../config/config.ts'
 import { RPC_FETCH, RPC_PROMISE } from '../../net/rpc/rpc-methods.ts'
 import { ELIGIBLE_LEADERS_NOT_AVAILABLE, KafkaError, NONE } from '../../protocol/errors.ts'
@@ -33,7 +33,7 @@ export function replicationWorld(
         : others.network.peers.requestPooled(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
     localStartOf: async (leaderId, { isEmpty, ...question }) => {
       const skipsArchived = isEmpty && config.current['follower.fetch.last.tiered.offset.enable']
-      return (await askOther(others?.network.peers, leaderId, 'localStart', { ...question, skipsArchived }))?.starts[0]
+      return (await requestFromPeer(others?.network.peers, leaderId, 'localStart', { ...question, skipsArchived }))?.starts[0]
     },
     sendPromise: (leaderId, payload) => others?.network.peers.notice(leaderId, 'control', RPC_PROMISE, payload),
   }

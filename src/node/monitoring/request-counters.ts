@@ -57,7 +57,7 @@ export class RequestCounters {
       }
       const failed = (error: unknown) => this.#ended(counts, startedAt, error instanceof KafkaError ? error.code : UNKNOWN_SERVER_ERROR)
       try {
-        const answer = next === undefined ? handler.answer(broker, request as never, context) : next(handler, broker, request, context)
+        const answer = next === undefined ? handler.handle(broker, request as never, context) : next(handler, broker, request, context)
         if (answer instanceof Promise) answer.then(answered, failed)
         else answered(answer)
         return answer

@@ -4,8 +4,8 @@
 // - The leader takes them at their offsets, unless it has other records there.
 // - If the cluster has waited for this replica, they stay in the log, and the controller raises the leader epoch above theirs.
 // - All others go to `logs/set-aside`.
-import { askOther } from '../../broker/between-brokers/messenger.ts'
-import type { Offer, OfferAnswer } from '../../broker/between-brokers/offered-records.ts'
+import { requestFromPeer } from '../../broker/between-brokers/messenger.ts'
+import type { Offer, OfferResponse } from '../../broker/between-brokers/offered-records.ts'
 import type { Orphan } from '../../broker/transactions/orphans.ts'
 import { type Env, type Kv, sleep } from '../../env/env.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
@@ -43,7 +43,7 @@ interface Tail {
 }
 
 /** The result of an offer to another replica. */
-interface Outcome extends Pick<OfferAnswer, 'sameOffset' | 'isTaken' | 'logEndOffset' | 'needsReplica'> {
+interface Outcome extends Pick<OfferResponse, 'sameOffset' | 'isTaken' | 'logEndOffset' | 'needsReplica'> {
   /** The latest leader epoch in the other log. A leader that lags behind the metadata still writes in it. */
   readonly epoch: number
   /** Before it, both logs have the same records under the same leader epochs. */
@@ -152,7 +152,7 @@ async function offer(member: Member, { replica, commonEpoch }: Tail, brokerId: n
   if (brokerId === -1 || brokerId === member.identity.nodeId) return undefined
   const ask = async (part: Partial<Offer>) => {
     const request = { topicId, partition, replicaId: member.identity.nodeId, epoch: -1, offset: 0, records: Buffer.alloc(0), ...part }
-    const answer = await askOther(member.others?.network.peers, brokerId, 'offeredRecords', request)
+    const answer = await requestFromPeer(member.others?.network.peers, brokerId, 'offeredRecords', request)
     return answer?.errorCode === NONE ? answer : undefined
   }
   // As in replication: the logs are equal up to the end of the last epoch that both have.

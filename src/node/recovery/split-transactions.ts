@@ -81,5 +81,5 @@ async function isEnded(broker: Broker, orphan: Orphan): Promise<boolean> {
   if (state === undefined) return true
   // The leader may lack records that have stayed in an eligible replica.
   if (state.leader === -1 || state.elr.includes(broker.nodeId)) return false
-  return (await broker.ask(state.leader, 'endOrphan', orphan))?.isEnded === true
+  return (await broker.request(state.leader, 'endOrphan', orphan))?.isEnded === true
 }

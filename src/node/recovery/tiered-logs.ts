@@ -161,7 +161,7 @@ async function mend(
     if (leftCount < partitionCount) lost.push(leftCount === 0 ? name : `${name} from partition ${leftCount} on`)
   }
   if (lost.length > 0)
-    await o.archived.keepAsItIs(
+    await o.archived.makeReadOnly(
       `has records of tiered topics that the recovery has lost (${lost.join(', ')}). \`ottla restore\` brings them back`,
     )
 }

@@ -68,7 +68,7 @@ export type LoginEvent =
   /** The outcome of `checkToken`; undefined if the token is not valid. */
   | { readonly type: 'checked'; readonly token: ValidToken | undefined }
 
-export type LoginAnswer =
+export type LoginResult =
   | { readonly type: 'serve' }
   /** An error that leaves the connection as it is. */
   | { readonly type: 'decline'; readonly errorCode: number; readonly message: string }
@@ -113,7 +113,7 @@ export function isLoggedIn({ stage, session }: Login, nowMs: number): boolean {
   return stage.type === 'loggedIn' && nowMs < session!.untilMs
 }
 
-export function step(login: Login, event: LoginEvent, context: LoginContext): LoginAnswer {
+export function step(login: Login, event: LoginEvent, context: LoginContext): LoginResult {
   switch (event.type) {
     case 'request':
       return admit(login, event.apiKey, context.nowMs)
@@ -128,7 +128,7 @@ export function step(login: Login, event: LoginEvent, context: LoginContext): Lo
   }
 }
 
-function admit(login: Login, apiKey: number, nowMs: number): LoginAnswer {
+function admit(login: Login, apiKey: number, nowMs: number): LoginResult {
   switch (login.stage.type) {
     case 'handshake':
       return apiKey === API_VERSIONS || apiKey === SASL_HANDSHAKE
@@ -146,7 +146,7 @@ function admit(login: Login, apiKey: number, nowMs: number): LoginAnswer {
   }
 }
 
-function begin(login: Login, { mechanism, version }: { mechanism: string; version: number }, nowMs: number): LoginAnswer {
+function begin(login: Login, { mechanism, version }: { mechanism: string; version: number }, nowMs: number): LoginResult {
   if (login.session !== undefined) {
     if (login.session.untilMs === Number.POSITIVE_INFINITY || nowMs - login.repeatedAtMs < LEAST_BETWEEN_LOGINS_MS)
       return { type: 'decline', errorCode: ILLEGAL_SASL_STATE, message: 'The client has already logged in' }
@@ -158,7 +158,7 @@ function begin(login: Login, { mechanism, version }: { mechanism: string; versio
   return { type: 'serve' }
 }
 
-function takeToken(login: Login, exchange: Exchange, bytes: Uint8Array, context: LoginContext): LoginAnswer {
+function takeToken(login: Login, exchange: Exchange, bytes: Uint8Array, context: LoginContext): LoginResult {
   const { mechanism, sent } = exchange
   const { accounts } = login.rules
   const before = login.session?.mechanism ?? mechanism
@@ -185,7 +185,7 @@ function takeToken(login: Login, exchange: Exchange, bytes: Uint8Array, context:
   return { type: 'checkToken', token: bearer.token }
 }
 
-function takeChecked(login: Login, exchange: Exchange, token: ValidToken | undefined, context: LoginContext): LoginAnswer {
+function takeChecked(login: Login, exchange: Exchange, token: ValidToken | undefined, context: LoginContext): LoginResult {
   if (token === undefined) {
     login.stage = { ...exchange, sent: 'invalid token', actsFor: undefined }
     return { type: 'challenge', bytes: INVALID_TOKEN }
@@ -199,7 +199,7 @@ function accept(
   { mechanism }: Exchange,
   { user, bytes = NOTHING, expiresAtMs }: { readonly user: string; readonly bytes?: Uint8Array; readonly expiresAtMs?: number },
   { nowMs, wallTimeMs }: LoginContext,
-): LoginAnswer {
+): LoginResult {
   const before = login.session?.user ?? user
   if (before !== user) return refuse(login, `A client that logged in as User:${before} cannot log in again as User:${user}`)
   const tokenMs = expiresAtMs === undefined ? Number.POSITIVE_INFINITY : expiresAtMs - wallTimeMs
@@ -209,7 +209,7 @@ function accept(
   return { type: 'loggedIn', bytes, user, lifetimeMs }
 }
 
-function refuse(login: Login, message = WRONG, errorCode = SASL_AUTHENTICATION_FAILED): LoginAnswer {
+function refuse(login: Login, message = WRONG, errorCode = SASL_AUTHENTICATION_FAILED): LoginResult {
   login.stage = { type: 'refused' }
   return { type: 'refuse', errorCode, message }
 }

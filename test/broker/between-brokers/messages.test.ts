@@ -154,7 +154,7 @@ function messenger(request: BrokerNetwork['peers']['request'] | undefined): Mess
 const QUESTION = { topicId, partitions: [0], positions: [] }
 
 test('a broker answers its own question without a network', async () => {
-  expect(await messenger(undefined).ask(1, 'latestOffsets', QUESTION)).toEqual({ offsets: [-1], lags: [] })
+  expect(await messenger(undefined).request(1, 'latestOffsets', QUESTION)).toEqual({ offsets: [-1], lags: [] })
 })
 
 test.each([
@@ -162,5 +162,5 @@ test.each([
   ['the other broker cannot be reached', () => Promise.reject(new EnvError('ECONNREFUSED', 'refused'))],
   ['its bytes are damaged', () => Promise.resolve(Buffer.of(0))],
 ])('there is no answer when %s', async (_, request) => {
-  expect(await messenger(request).ask(2, 'latestOffsets', QUESTION)).toBeUndefined()
+  expect(await messenger(request).request(2, 'latestOffsets', QUESTION)).toBeUndefined()
 })

@@ -13,10 +13,10 @@ function conversation() {
     checks,
     ask(now: number, waiter: string, ...leaderIds: number[]) {
       if (!connections.has(waiter)) connections.set(waiter, new Map())
-      return tell(now, { type: 'asked', waiter, leaderIds, checkedAt: connections.get(waiter)! })
+      return tell(now, { type: 'requested', waiter, leaderIds, checkedAt: connections.get(waiter)! })
     },
-    pong: (now: number, brokerId: number) => tell(now, { type: 'pingEnded', brokerId, isAnswered: true }),
-    noPong: (now: number, brokerId: number) => tell(now, { type: 'pingEnded', brokerId, isAnswered: false }),
+    pong: (now: number, brokerId: number) => tell(now, { type: 'pingEnded', brokerId, hasResponded: true }),
+    noPong: (now: number, brokerId: number) => tell(now, { type: 'pingEnded', brokerId, hasResponded: false }),
     connected: (now: number, brokerId: number) => tell(now, { type: 'connected', brokerId }),
   }
 }

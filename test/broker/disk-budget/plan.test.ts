@@ -25,7 +25,7 @@ class Planning {
   constructor(line: string) {
     const [, size, policy] = line.split(' ')
     const sizes = { budgetBytes: Number(size) * MB, baseBytes: numberAfter(line, 'base', 0) * MB }
-    this.#state = { settings: budgetSettings({ ...sizes, policy: policy as 'wait' }), doubtSinceMs: undefined }
+    this.#state = { settings: budgetSettings({ ...sizes, policy: policy as 'wait' }), waitingSinceMs: undefined }
   }
 
   say(line: string): string[] {

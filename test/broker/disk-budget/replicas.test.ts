@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { carryOut } from '../../../src/broker/disk-budget/orders.ts'
+import { handleBudgetRequest } from '../../../src/broker/disk-budget/budget-requests.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
 import { BUDGET_BYTES, inLab } from './lab.ts'
 
@@ -85,7 +85,7 @@ test('a leader does not carry out a late order for records to which a group has 
     const { topicId } = lab.replica('orders')
     const order = (endOffset: number) => {
       const deletions = [{ topicId, partition: 0, endOffset, takesUnread: false }]
-      return carryOut(lab.cluster.node(1).broker, {
+      return handleBudgetRequest(lab.cluster.node(1).broker, {
         closings: [],
         nodeId: 2,
         grantBytes: 1,

@@ -1,6 +1,6 @@
 // The cases of KIP-227.
 import { describe, expect, test } from 'vitest'
-import { type FetchAnswer, FetchSessions, type FetchTarget } from '../../../src/broker/fetch/fetch-sessions.ts'
+import { FetchSessions, type FetchTarget, type PartitionSummary } from '../../../src/broker/fetch/fetch-sessions.ts'
 import { ZERO_UUID } from '../../../src/util/uuid.ts'
 
 const FETCH_SESSION_ID_NOT_FOUND = 70
@@ -20,7 +20,7 @@ function target(topic: string, partition = 0, fetchOffset = 0): FetchTarget {
   }
 }
 
-function answer(o: Partial<FetchAnswer> = {}): FetchAnswer {
+function answer(o: Partial<PartitionSummary> = {}): PartitionSummary {
   return { errorCode: 0, highWatermark: 5, logStartOffset: 0, recordsBytes: 0, preferredReadReplica: -1, diverges: false, ...o }
 }
 
@@ -30,7 +30,7 @@ interface Asked {
   targets?: FetchTarget[]
   forgotten?: { topic: string; topicId: string; partition: number }[]
   usesTopicIds?: boolean
-  answers?: FetchAnswer[]
+  answers?: PartitionSummary[]
   nowMs?: number
 }
 
@@ -138,7 +138,7 @@ describe('an incremental fetch', () => {
     expect(fetch(cache, { sessionId, sessionEpoch: 1 }).answered).toEqual([])
   })
 
-  test.each<[string, Partial<FetchAnswer>]>([
+  test.each<[string, Partial<PartitionSummary>]>([
     ['records', { recordsBytes: 10 }],
     ['another high watermark', { highWatermark: 6 }],
     ['another log start', { logStartOffset: 1 }],

@@ -19,10 +19,10 @@ const LONG_MS = 600_000
 const times = <T>(count: number, make: (i: number) => T) => Array.from({ length: count }, (_, i) => make(i))
 
 function useUpBudgets({ node }: Scene): void {
-  const { answerMemory } = node.broker
-  expect(answerMemory.watch(COUNTS.awaitedPartitions.size)).toBe(true)
-  const budget = answerMemory.budgetFor(Number.POSITIVE_INFINITY)
-  while (answerMemory.allowsOneBatch) budget.reserve(Number.MAX_SAFE_INTEGER)
+  const { responseMemory } = node.broker
+  expect(responseMemory.watch(COUNTS.awaitedPartitions.size)).toBe(true)
+  const budget = responseMemory.budgetFor(Number.POSITIVE_INFINITY)
+  while (responseMemory.allowsOneBatch) budget.reserve(Number.MAX_SAFE_INTEGER)
 }
 
 /** No virtual time passes in a loop that keeps its turn. Such a loop fails at the clock, or the test would never end. */
@@ -112,9 +112,9 @@ describe('parking', () => {
 
   test.each([
     ['enough bytes are there already', { watches: [{ ...watch, readBytes: 1 }] }, false, 'read again'],
-    ['no time is left', { maxWaitMs: 0 }, false, 'answer now'],
-    ['its time passes', {}, false, 'answer now'],
-    ['too many partitions are awaited', { watches: times(COUNTS.awaitedPartitions.size + 1, () => watch) }, false, 'answer now'],
+    ['no time is left', { maxWaitMs: 0 }, false, 'respond now'],
+    ['its time passes', {}, false, 'respond now'],
+    ['too many partitions are awaited', { watches: times(COUNTS.awaitedPartitions.size + 1, () => watch) }, false, 'respond now'],
     ['the client has gone', {}, true, 'gone'],
   ])('gives up its turn when %s', (_, parking, closed, expected) =>
     withNode(async ({ node, env }) => {

@@ -101,7 +101,7 @@ export class SharePartitionConversation {
         return [`read from ${effect.offset}`]
       case 'locked':
         return [`locked ${effect.ranges.map(range => `${textOf(range)} (delivery ${range.deliveryCount})`).join(', ')}`]
-      case 'answer':
+      case 'respond':
         return [`answer ${effect.request}: ${errors.errorName(effect.verdict.errorCode)}`]
       case 'setLockTimer':
         this.#lockTimerAt = lockDeadline(this.#partition)

@@ -1,6 +1,6 @@
 // A broker that was just fenced stays in the metadata of other clients than ours.
 import { expect, test } from 'vitest'
-import { ask } from '../../../src/broker/direct-requests.ts'
+import { requestDirectly } from '../../../src/broker/direct-requests.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { ApiVersions } from '../../../src/protocol/api/18-api-versions.ts'
@@ -90,7 +90,7 @@ test('the last broker to stop lists itself, because librdkafka may never connect
       // A client meets this state only in the moment before its connection is closed, so the test asks the handler.
       expect(broker.image.brokers.get(1)!.fenced).toBe(true)
       const no = { allowAutoTopicCreation: false, includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false }
-      expect((await ask(broker, Metadata, { topics: [], ...no })).brokers.map(({ nodeId }) => nodeId)).toEqual([1])
+      expect((await requestDirectly(broker, Metadata, { topics: [], ...no })).brokers.map(({ nodeId }) => nodeId)).toEqual([1])
     },
     { voters: [2], brokers: [1], starts: false, properties: { timing: 'kafka' } },
   ))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ask } from '../../../src/broker/direct-requests.ts'
+import { requestDirectly } from '../../../src/broker/direct-requests.ts'
 import { CreateTopics } from '../../../src/protocol/api/19-create-topics.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
 import { createTopics } from '../../metadata/node.ts'
@@ -37,7 +37,7 @@ test('a large CreateTopics takes several decisions, and a lost majority fails on
     const node = cluster.node(cluster.controllerId!)
     node.subscribe({ applied: changes => changes.some(({ type }) => type === 'topicCreated') && cluster.isolate(node.nodeId) })
     const request = createTopics(...[1, 2, 998, 1].map((numPartitions, i) => ({ name: `t${i}`, numPartitions, replicationFactor: 1 })))
-    const { topics } = await ask(node.broker, CreateTopics, { ...request, timeoutMs: 3000 })
+    const { topics } = await requestDirectly(node.broker, CreateTopics, { ...request, timeoutMs: 3000 })
     expect(topics.map(({ name, errorCode }) => `${name} ${errorName(errorCode!)}`)).toEqual([
       't0 NONE',
       't1 NONE',

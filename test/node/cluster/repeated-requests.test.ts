@@ -61,7 +61,7 @@ function withOrders(body: (cluster: TestCluster, run: (call: Call) => Promise<un
   return withCluster(
     async cluster => {
       const [{ broker }] = await Promise.all([cluster.start(4), cluster.start(5)])
-      const run = (call: Call) => broker.agreed(call(broker.controller, cluster))
+      const run = (call: Call) => broker.afterApplied(call(broker.controller, cluster))
       await cluster.kafka.admin().createTopics([{ name: 'orders', assignments: [[4, 5]] }])
       await run(c => c.confirmMetadata({}))
       await body(cluster, run)
@@ -73,11 +73,11 @@ function withOrders(body: (cluster: TestCluster, run: (call: Call) => Promise<un
 /** Sends the requests from broker 4, and loses their responses. */
 async function repeated(cluster: TestCluster, ...calls: Call[]): Promise<unknown[]> {
   const { broker } = cluster.node(4)
-  await broker.agreed(broker.controller.confirmMetadata({}))
+  await broker.afterApplied(broker.controller.confirmMetadata({}))
   const { offset } = broker.image
   const controllerId = cluster.controllerId!
   cluster.world.network.cut(hostOf(controllerId), hostOf(4))
-  const responses = calls.map(call => broker.agreed(call(broker.controller, cluster)))
+  const responses = calls.map(call => broker.afterApplied(call(broker.controller, cluster)))
   await cluster.until('the first attempt is committed', () => cluster.node(controllerId).image.offset > offset, 500)
   cluster.kill(controllerId)
   return Promise.all(responses)

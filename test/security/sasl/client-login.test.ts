@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest'
 import { accountsOf } from '../../../src/security/sasl/accounts.ts'
 import { beginLogin, type ClientCredentials, type ClientStep, continueLogin } from '../../../src/security/sasl/client-login.ts'
-import { type LoginAnswer, newLogin, step } from '../../../src/security/sasl/login.ts'
+import { type LoginResult, newLogin, step } from '../../../src/security/sasl/login.ts'
 import { MECHANISMS } from '../../../src/security/sasl/mechanisms.ts'
 
 const MOMENT = { nowMs: 0, wallTimeMs: 0, nonce: () => 'server' }
 const ODD_NAME = 'a=b,c ü'
 
 /** Lets the client log in at a broker that knows one user, and returns the end for both. */
-function logIn(credentials: ClientCredentials): { readonly client: ClientStep | undefined; readonly broker: LoginAnswer } {
+function logIn(credentials: ClientCredentials): { readonly client: ClientStep | undefined; readonly broker: LoginResult } {
   const accounts = accountsOf({
     users: new Map([[ODD_NAME, 'pass,word=ü']]),
     plainUsers: new Map(),

@@ -3,7 +3,7 @@ import { describe } from 'vitest'
 import { errorName } from '../../../src/protocol/errors.ts'
 import { accountsOf } from '../../../src/security/sasl/accounts.ts'
 import { credentialOf } from '../../../src/security/sasl/credentials.ts'
-import { type Login, type LoginAnswer, newLogin, readsRaw, step } from '../../../src/security/sasl/login.ts'
+import { type Login, type LoginResult, newLogin, readsRaw, step } from '../../../src/security/sasl/login.ts'
 import { MECHANISMS, type Mechanism } from '../../../src/security/sasl/mechanisms.ts'
 import { checkUnsecured } from '../../../src/security/sasl/oauthbearer.ts'
 import { type Conversation, testConversations } from '../../conversations.ts'
@@ -56,7 +56,7 @@ function begin(line: string): Conversation {
   }
 }
 
-function shown(answer: LoginAnswer, login: Login): string {
+function shown(answer: LoginResult, login: Login): string {
   const raw = readsRaw(login) ? ' (raw tokens follow)' : ''
   switch (answer.type) {
     case 'serve':

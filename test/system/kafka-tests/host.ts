@@ -78,7 +78,7 @@ async function rsaKey(): Promise<string> {
 function asUsers(principals: Start['principals']): Interceptor {
   return (handler, broker, request, context) => {
     context.session.principal = principals[context.session.listenerName]!
-    return handler.answer(broker, request, context)
+    return handler.handle(broker, request, context)
   }
 }
 

@@ -31,7 +31,7 @@ export const VIEWS = {
 
   async createAcl({ broker }, acl: Acl) {
     const creations = [{ ...acl, resourcePatternType: acl.patternType }]
-    requireSuccess((await broker.agreed(broker.controller.createAcls({ creations }))).results)
+    requireSuccess((await broker.afterApplied(broker.controller.createAcls({ creations }))).results)
   },
 
   async deleteAcl({ broker }, acl: Acl) {
@@ -44,7 +44,7 @@ export const VIEWS = {
       operation: acl.operation,
       permissionType: acl.permissionType,
     }
-    requireSuccess((await broker.agreed(broker.controller.deleteAcls({ filters: [filter] }))).filterResults)
+    requireSuccess((await broker.afterApplied(broker.controller.deleteAcls({ filters: [filter] }))).filterResults)
   },
 } satisfies Record<string, (node: Node, argument: never) => unknown>
 

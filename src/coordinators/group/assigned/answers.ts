@@ -6,7 +6,7 @@ import type { Uuid } from '../../../util/uuid.ts'
 import { storedPartitions } from './records.ts'
 import type { Partitions, Refusal, Topics } from './types.ts'
 
-export type PartitionsAnswer = ResponseOf<typeof ConsumerGroupHeartbeat>
+export type AssignmentResponse = ResponseOf<typeof ConsumerGroupHeartbeat>
 
 /** @param o.assigned  null: the member knows its assignment */
 export function partitionsAnswer(o: {
@@ -14,18 +14,18 @@ export function partitionsAnswer(o: {
   readonly memberEpoch: number
   readonly heartbeatIntervalMs: number
   readonly assigned: Partitions | null
-}): PartitionsAnswer {
+}): AssignmentResponse {
   const { memberId, memberEpoch, heartbeatIntervalMs, assigned } = o
   const assignment = assigned && { topicPartitions: storedPartitions(assigned) }
   return { errorCode: NONE, errorMessage: null, memberId, memberEpoch, heartbeatIntervalMs, assignment }
 }
 
 /** The answer to a member that leaves, with the epoch that it has sent. */
-export function answerToLeave({ memberId, memberEpoch }: { readonly memberId: string; readonly memberEpoch: number }): PartitionsAnswer {
+export function answerToLeave({ memberId, memberEpoch }: { readonly memberId: string; readonly memberEpoch: number }): AssignmentResponse {
   return partitionsAnswer({ memberId, memberEpoch, heartbeatIntervalMs: 0, assigned: null })
 }
 
-export function refusedHeartbeat({ errorCode, errorMessage }: Refusal): PartitionsAnswer {
+export function refusedHeartbeat({ errorCode, errorMessage }: Refusal): AssignmentResponse {
   return { errorCode, errorMessage, memberId: null, memberEpoch: 0, heartbeatIntervalMs: 0, assignment: null }
 }
 

@@ -4,7 +4,7 @@ import type { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
 import { INCONSISTENT_GROUP_PROTOCOL, MESSAGE_TOO_LARGE, NONE, REBALANCE_IN_PROGRESS } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema.ts'
 import type { Instant } from '../../runtime/shard.ts'
-import { answerToLeave, type PartitionsAnswer } from '../assigned/answers.ts'
+import { type AssignmentResponse, answerToLeave } from '../assigned/answers.ts'
 import { namesBytes } from '../assigned/group.ts'
 import { type Decision, HeldGroups } from '../assigned/held-groups.ts'
 import { identify } from '../assigned/members.ts'
@@ -56,7 +56,7 @@ export class ConsumerGroups {
     heartbeat: ConsumerHeartbeat,
     at: Instant,
     converted: readonly ConsumerRecord[],
-  ): Decision<ConsumerKind, PartitionsAnswer> | Refusal {
+  ): Decision<ConsumerKind, AssignmentResponse> | Refusal {
     const { body } = heartbeat
     if (body.memberEpoch < 0) return this.held.leave(body, answerToLeave(body), at)
     const topicsBytes = namesBytes(body.subscribedTopicNames ?? [])

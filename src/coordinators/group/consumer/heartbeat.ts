@@ -1,7 +1,7 @@
 // The decision about a heartbeat of a member that joins or stays. update.ts has the steps that follow for the group.
 // Facts: KIP-848; GroupMetadataManager.consumerGroupHeartbeat.
 // We differ from Kafka: the topics of a regular expression are known at once. In Kafka the member gets them with a later heartbeat.
-import { type PartitionsAnswer, partitionsAnswer } from '../assigned/answers.ts'
+import { type AssignmentResponse, partitionsAnswer } from '../assigned/answers.ts'
 import type { Admission, Decision } from '../assigned/held-groups.ts'
 import { samePartitions } from '../assigned/reconcile.ts'
 import { topicNamesAfter } from '../assigned/target.ts'
@@ -22,7 +22,7 @@ export interface ConsumerHeartbeat extends Client {
 export function decideHeartbeat(
   admission: Admission<ConsumerKind>,
   heartbeat: ConsumerHeartbeat,
-): Decision<ConsumerKind, PartitionsAnswer> {
+): Decision<ConsumerKind, AssignmentResponse> {
   const { body, resolved, mayHaveMissedAnswer } = heartbeat
   const { before } = admission.found
   const { records, current } = updateMember(admission, { facts: updated(before.facts, heartbeat), owned: body.topicPartitions, resolved })

@@ -3,7 +3,7 @@
 // We differ from Kafka: a partition is assigned before it has a state in __share_group_state, so a member gets it with the first answer.
 import type { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import type { RequestOf } from '../../../protocol/schema.ts'
-import { type PartitionsAnswer, partitionsAnswer } from '../assigned/answers.ts'
+import { type AssignmentResponse, partitionsAnswer } from '../assigned/answers.ts'
 import type { Admission, Decision } from '../assigned/held-groups.ts'
 import { membersWith } from '../assigned/members.ts'
 import { type Aim, type Assignment, aim, hashOf, isSameTarget, topicIdsOf, topicNamesAfter } from '../assigned/target.ts'
@@ -31,7 +31,7 @@ export interface ShareHeartbeat extends Client {
 export function decideShareHeartbeat(
   { group, found, situation }: Admission<ShareKind>,
   heartbeat: ShareHeartbeat,
-): Decision<ShareKind, PartitionsAnswer> {
+): Decision<ShareKind, AssignmentResponse> {
   const { body } = heartbeat
   const { kind, groupId } = group
   const { before, isResized } = found

@@ -4,7 +4,7 @@ import type { ShareGroupDescribe } from '../../../protocol/api/77-share-group-de
 import { GROUP_ID_NOT_FOUND, NONE } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema.ts'
 import type { Instant } from '../../runtime/shard.ts'
-import { answerToLeave, describePartitions, type PartitionsAnswer } from '../assigned/answers.ts'
+import { type AssignmentResponse, answerToLeave, describePartitions } from '../assigned/answers.ts'
 import { emptyGroup, namesBytes, stateOf } from '../assigned/group.ts'
 import { type Decision, HeldGroups } from '../assigned/held-groups.ts'
 import type { AssignedSettings, Refusal, Topics } from '../assigned/types.ts'
@@ -32,7 +32,7 @@ export class ShareGroups {
   }
 
   /** A member joins, stays or leaves. */
-  heartbeat(heartbeat: ShareHeartbeat, at: Instant): Decision<ShareKind, PartitionsAnswer> | Refusal {
+  heartbeat(heartbeat: ShareHeartbeat, at: Instant): Decision<ShareKind, AssignmentResponse> | Refusal {
     const { body } = heartbeat
     if (body.memberEpoch < 0) {
       // For a member that leaves, Kafka does not name the kind of the group.

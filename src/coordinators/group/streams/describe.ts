@@ -5,7 +5,7 @@ import type { ResponseOf } from '../../../protocol/schema.ts'
 import { stateOf } from '../assigned/group.ts'
 import { type AssignedPartitions, NO_PARTITIONS, type Topics } from '../assigned/types.ts'
 import { TASK_ASSIGNOR } from './assignor.ts'
-import { inputsOf, STREAMS_RULES, type StreamsAnswer, type StreamsGroup, type StreamsMember, type Subtopology } from './group.ts'
+import { inputsOf, STREAMS_RULES, type StreamsGroup, type StreamsMember, type StreamsResponse, type Subtopology } from './group.ts'
 import { idsOf, listsOf, type TaskKind, withoutEpochs } from './tasks.ts'
 import type { ResolvedTopology } from './topology.ts'
 import type { TopologyDescription } from './topology-descriptions.ts'
@@ -78,7 +78,7 @@ export function partitionsByEndpoint(
   members: Iterable<StreamsMember>,
   { subtopologies }: { readonly subtopologies: readonly Subtopology[] },
   { byName }: Topics,
-): NonNullable<StreamsAnswer['partitionsByUserEndpoint']> {
+): NonNullable<StreamsResponse['partitionsByUserEndpoint']> {
   const inputs = new Map(subtopologies.map(subtopology => [subtopology.subtopologyId, inputsOf(subtopology)]))
   const read = (assigned: AssignedPartitions, kind: TaskKind) =>
     idsOf(withoutEpochs(assigned), kind).flatMap(({ subtopologyId, partitions }) =>

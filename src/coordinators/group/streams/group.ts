@@ -9,7 +9,7 @@ import type { AssignedSettings, CurrentAssignment, Group, GroupEpoch, Member, Me
 import { type TaskSet, taskSet } from './tasks.ts'
 
 export type StreamsRequest = RequestOf<typeof StreamsGroupHeartbeat>
-export type StreamsAnswer = ResponseOf<typeof StreamsGroupHeartbeat>
+export type StreamsResponse = ResponseOf<typeof StreamsGroupHeartbeat>
 
 /** The parts of an application that exchange data only by topics. Each of its subtopologies runs as tasks of its own. */
 export type Topology = NonNullable<StreamsRequest['topology']>

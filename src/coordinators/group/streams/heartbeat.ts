@@ -25,13 +25,13 @@ import {
 import { assignTasks } from './assignor.ts'
 import {
   inputsOf,
-  type StreamsAnswer,
   type StreamsFacts,
   type StreamsGroup,
   type StreamsKind,
   type StreamsMember,
   type StreamsRecord,
   type StreamsRequest,
+  type StreamsResponse,
   type StreamsSettings,
   type Topology,
 } from './group.ts'
@@ -55,7 +55,7 @@ interface Known {
   readonly owned: OwnedPartitions
 }
 
-export interface StreamsDecision extends Decision<StreamsKind, StreamsAnswer> {
+export interface StreamsDecision extends Decision<StreamsKind, StreamsResponse> {
   /** The member as it will be. */
   readonly member: StreamsMember
   /** All members as they will be, except for the assignment of this one. */
@@ -133,15 +133,15 @@ function answerOf(memberId: string, memberEpoch: number) {
     ...NO_LISTS,
     endpointInformationEpoch: 0,
     partitionsByUserEndpoint: null,
-  } satisfies StreamsAnswer
+  } satisfies StreamsResponse
 }
 
 /** The answer to a member that leaves, with the epoch that it has sent. */
-export function answerToStreamsLeave({ memberId, memberEpoch }: StreamsRequest): StreamsAnswer {
+export function answerToStreamsLeave({ memberId, memberEpoch }: StreamsRequest): StreamsResponse {
   return answerOf(memberId, memberEpoch)
 }
 
-export function refusedStreamsHeartbeat({ errorCode, errorMessage }: Refusal): StreamsAnswer {
+export function refusedStreamsHeartbeat({ errorCode, errorMessage }: Refusal): StreamsResponse {
   return { ...answerOf('', 0), errorCode, errorMessage }
 }
 

@@ -9,10 +9,10 @@ import type { MemberMemory } from '../member-memory.ts'
 import { type DescribedStreamsGroup, describeStreamsGroup, partitionsByEndpoint } from './describe.ts'
 import {
   STREAMS_RULES,
-  type StreamsAnswer,
   type StreamsGroup,
   type StreamsKind,
   type StreamsRecord,
+  type StreamsResponse,
   type StreamsSettings,
   topologyBytes,
 } from './group.ts'
@@ -35,7 +35,7 @@ export interface StreamsWorld {
 
 /** The answer to a heartbeat, and the internal topics that have to be created. */
 export interface StreamsReply {
-  readonly answer: StreamsAnswer
+  readonly answer: StreamsResponse
   readonly missing: readonly InternalTopic[]
 }
 
@@ -123,7 +123,7 @@ export class StreamsGroups {
     { groupId, topology: present }: StreamsGroup,
     { answer, member, members, isMoved }: StreamsDecision,
     o: { readonly passing: Passing; readonly heartbeat: StreamsHeartbeat; readonly topics: Topics },
-  ): StreamsAnswer {
+  ): StreamsResponse {
     const { passing, heartbeat, topics } = o
     const { shutdownBy } = passing
     const topology = present ?? heartbeat.body.topology

@@ -1,7 +1,7 @@
 // The fault `rebalance`: a member joins the group of a program, reads nothing, and leaves again. It asks for what the program asked for
 // when it first joined, so the group's protocol and assignor are those of the program's client.
 
-import { ask } from '../../../broker/direct-requests.ts'
+import { requestDirectly } from '../../../broker/direct-requests.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
@@ -102,7 +102,7 @@ async function send<A extends Api>(
   request: RequestOf<A> & { readonly groupId: string },
 ): Promise<ResponseOf<A> | undefined> {
   const coordinator = view.coordinatorOf(request.groupId)
-  return coordinator && ask(coordinator, api, request)
+  return coordinator && requestDirectly(coordinator, api, request)
 }
 
 function isFine(answer: { readonly errorCode?: number | undefined } | undefined): boolean {

@@ -91,7 +91,7 @@ export function watchRequests(listener: RequestListener): Interceptor {
       onAnswer?.(answer as never)
       return answer
     }
-    const answer = handler.answer(broker, request, context)
+    const answer = handler.handle(broker, request, context)
     return answer instanceof Promise ? answer.then(answered) : answered(answer)
   }
 }

@@ -1,6 +1,6 @@
 // The clean cluster of one experiment: three brokers and a controller of its own, with Kafka's timing.
 // Each copy of the program has a listener of its own on each broker, so a broker knows which copy has sent a request.
-import { ask } from '../../../broker/direct-requests.ts'
+import { requestDirectly } from '../../../broker/direct-requests.ts'
 import type { RequestContext } from '../../../broker/handler.ts'
 import { ownTopic } from '../../../coordinators/internal-topics.ts'
 import type { Logger } from '../../../env/env.ts'
@@ -133,7 +133,7 @@ export function createTopic(view: ClusterView, name: string): Promise<void> {
 }
 
 async function createTopics(view: ClusterView, topics: NewTopic[]): Promise<void> {
-  const answer = await ask(view.anyBroker, CreateTopics, { topics, timeoutMs: TOPIC_TIMEOUT_MS, validateOnly: false })
+  const answer = await requestDirectly(view.anyBroker, CreateTopics, { topics, timeoutMs: TOPIC_TIMEOUT_MS, validateOnly: false })
   for (const { name, errorCode = NONE, errorMessage } of answer.topics)
     if (errorCode !== NONE) throw new KafkaError(errorCode, `topic ${plainText(name)}: ${errorMessage}`)
 }

@@ -4,7 +4,7 @@
 //   gets Kafka's answer: the place in a classic group, UNRELEASED_INSTANCE_ID in a consumer group.
 // - An open transaction of a dead process is aborted, as at its timeout, after the successor has had the time to fence it.
 // - The transaction of a paused process stays open: whether that process can still commit it is the question of the experiment.
-import { ask } from '../../../broker/direct-requests.ts'
+import { requestDirectly } from '../../../broker/direct-requests.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import type { Api } from '../../../protocol/schema.ts'
 import type { ClusterView, GroupView } from '../../testing/fixtures/cluster-view.ts'
@@ -88,7 +88,9 @@ export class DeadSessions {
       if (typeof described !== 'object' || described.status !== 'Ongoing') continue
       const newProducer = { producerId: -1, producerEpoch: -1, enable2Pc: false, keepPreparedTxn: false }
       // After a refusal the transaction is still open at the next call.
-      ask(broker, InitProducerId, { transactionalId, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS, ...newProducer }).catch(() => {})
+      requestDirectly(broker, InitProducerId, { transactionalId, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS, ...newProducer }).catch(
+        () => {},
+      )
     }
   }
 

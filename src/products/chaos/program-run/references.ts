@@ -2,7 +2,7 @@
 // - A first pair, in two orders, shows the noise. It also shows whether the state is fresh, because both runs have the same ids.
 // - Experiments share their input and end at a few common sizes, so one reference serves several.
 // - A difference is confirmed by a further reference in the other order, which may show more noise.
-import { ask } from '../../../broker/direct-requests.ts'
+import { requestDirectly } from '../../../broker/direct-requests.ts'
 import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
 import { grouped } from '../../../util/grouped.ts'
 import { type Viewing, type Views, viewsOf } from '../state/noise.ts'
@@ -191,6 +191,6 @@ async function letFinish(testbed: Testbed, profile: Profile): Promise<void> {
 async function shiftOffsets(testbed: Testbed): Promise<void> {
   const topics = testbed.settings.in.map(name => ({ name, partitionIndexes: [...PARTITIONS] }))
   const marker = { producerId: UNUSED_PRODUCER_ID, producerEpoch: 0, transactionResult: true, coordinatorEpoch: 0, transactionVersion: 0 }
-  const written = testbed.view.brokers.map(broker => ask(broker, WriteTxnMarkers, { markers: [{ ...marker, topics }] }))
+  const written = testbed.view.brokers.map(broker => requestDirectly(broker, WriteTxnMarkers, { markers: [{ ...marker, topics }] }))
   await testbed.finish('its input', BROKERS_MS, Promise.all(written))
 }

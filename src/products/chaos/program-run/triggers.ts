@@ -60,7 +60,7 @@ export class Triggers {
   readonly intercept: Interceptor = (handler, broker, request, context) => {
     const copy = copyOf(context)
     const sender = copy === undefined ? undefined : (this.#senders.get(context.connection) ?? this.#o.newestOf(copy))
-    if (sender === undefined) return handler.answer(broker, request, context)
+    if (sender === undefined) return handler.handle(broker, request, context)
     // The kill has come a moment earlier, with this request still in the process.
     if (sender.state === 'killed') return new CloseConnection('its process is killed')
     this.#senders.set(context.connection, sender)
@@ -76,7 +76,7 @@ export class Triggers {
       onRequest: () => this.#o.sessions.note(sender, handler.api, request),
     }
     const served = watchRequests(listener)(
-      { ...handler, answer: () => this.#serve(sender, handler, broker, request, context) },
+      { ...handler, handle: () => this.#serve(sender, handler, broker, request, context) },
       broker,
       request,
       context,
@@ -90,7 +90,7 @@ export class Triggers {
 
   #serve(sender: Supervised, ...[handler, broker, request, context]: Parameters<Interceptor>): ReturnType<Interceptor> {
     const { refusal } = this
-    if (refusal === undefined || handler.api.name !== 'Produce') return handler.answer(broker, request, context)
+    if (refusal === undefined || handler.api.name !== 'Produce') return handler.handle(broker, request, context)
     const { topic, lateMs } = refusal
     const nameOf = (topicId: string) => broker.image.topicsById.get(topicId)?.name
     const asked = { handler, broker, body: request as Body, context, nameOf, fetched: [] }

@@ -92,11 +92,11 @@ export class RequestLog {
         requests.lastError = error
         ends?.answered(response as never, error)
       }
-      const answer: Handler['answer'] = (_, taken) => {
+      const handle: Handler['handle'] = (_, taken) => {
         ends?.taken?.(taken as never)
-        return tap(() => handler.answer(broker, taken, context), served)
+        return tap(() => handler.handle(broker, taken, context), served)
       }
-      return tap(() => inner({ ...handler, answer }, broker, request, context), answered)
+      return tap(() => inner({ ...handler, handle }, broker, request, context), answered)
     }
   }
 

@@ -47,7 +47,7 @@ const ERRORS_AT_TOP: readonly number[] = [
 ]
 
 export function serve({ handler, broker, body, context }: InterceptedRequest): AnyAnswer {
-  return handler.answer(broker, body as never, context)
+  return handler.handle(broker, body as never, context)
 }
 
 /** The APIs that can fail for one partition. */

@@ -225,7 +225,7 @@ function answerWith(
 ): HandlerResult<Api> | Promise<HandlerResult<Api>> {
   if (fault === undefined) return serve(asked)
   const answer = (_: unknown, body: unknown) => answerWith(others, { ...asked, body: body as Body })
-  return fault.answer({ ...asked, handler: { ...asked.handler, answer } })
+  return fault.answer({ ...asked, handler: { ...asked.handler, handle: answer } })
 }
 
 function caused(active: ActiveFault | ActiveThrottle<Subject>): CausedFault {

@@ -5,7 +5,7 @@
 //   beat MEMBER [instance:I] [epoch:E]
 //   leave MEMBER [instance:I]    rest MEMBER instance:I   for a while
 //   session MS · memory BYTES (that are still free) · pass MS · crash · delete · show
-import type { PartitionsAnswer } from '../../../../src/coordinators/group/assigned/answers.ts'
+import type { AssignmentResponse } from '../../../../src/coordinators/group/assigned/answers.ts'
 import type { KindName } from '../../../../src/coordinators/group/assigned/kinds.ts'
 import type { Heartbeat } from '../../../../src/coordinators/group/assigned-groups.ts'
 import type { StreamsReply } from '../../../../src/coordinators/group/streams/streams-groups.ts'
@@ -76,10 +76,10 @@ export class KindConversation {
     const { memberId } = said
     const heartbeat = this.#heartbeatOf(said)
     const reply = this.#it.answerTo(this.#it.decide((shard, request, at) => shard.heartbeat({ request, heartbeat }, at)))
-    const answer = this.#kind === 'streams' ? (reply as StreamsReply).answer : (reply as PartitionsAnswer)
+    const answer = this.#kind === 'streams' ? (reply as StreamsReply).answer : (reply as AssignmentResponse)
     const { errorCode = NONE, errorMessage, memberEpoch } = answer
     if (errorCode !== NONE) return `${memberId}: ${errorName(errorCode)}${errorMessage ? `: ${errorMessage}` : ''}`
-    const lists = 'status' in answer ? answer.activeTasks : (answer as PartitionsAnswer).assignment?.topicPartitions
+    const lists = 'status' in answer ? answer.activeTasks : (answer as AssignmentResponse).assignment?.topicPartitions
     const owned = lists?.flatMap(({ partitions }) => partitions) ?? said.owned
     this.#members.set(memberId, { epoch: memberEpoch, owned })
     return `${memberId}: epoch ${memberEpoch}${memberEpoch < 0 ? '' : ` with ${owned.join('+') || 'nothing'}`}`

@@ -1,6 +1,6 @@
 // One shard with consumer, share or streams groups, with a log, topics and time in memory.
 
-import type { PartitionsAnswer } from '../../../../src/coordinators/group/assigned/answers.ts'
+import type { AssignmentResponse } from '../../../../src/coordinators/group/assigned/answers.ts'
 import type { TopicFacts } from '../../../../src/coordinators/group/assigned/types.ts'
 import type { ConsumerSettings, HeartbeatRequest, ResolvedExpression } from '../../../../src/coordinators/group/consumer/types.ts'
 import { encodeGroupRecords, type GroupRecord } from '../../../../src/coordinators/group/records.ts'
@@ -91,8 +91,8 @@ export class TestShard {
     return this.decide((shard, request, at) => shard.heartbeat({ request, heartbeat }, at))
   }
 
-  heartbeatAnswer(token: RequestToken): PartitionsAnswer | undefined {
-    return this.answerTo(token) as PartitionsAnswer | undefined
+  heartbeatAnswer(token: RequestToken): AssignmentResponse | undefined {
+    return this.answerTo(token) as AssignmentResponse | undefined
   }
 
   pass(ms: number): void {

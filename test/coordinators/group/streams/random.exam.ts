@@ -2,7 +2,7 @@
 // number of standby tasks changes, the log refuses records and the coordinator crashes. No task is ever active twice, and no process has a
 // task twice. When all of that ends, each task is active once, and has its standby tasks.
 import { expect, test } from 'vitest'
-import type { StreamsAnswer, StreamsRequest } from '../../../../src/coordinators/group/streams/group.ts'
+import type { StreamsRequest, StreamsResponse } from '../../../../src/coordinators/group/streams/group.ts'
 import type { StreamsReply } from '../../../../src/coordinators/group/streams/streams-groups.ts'
 import { type TaskIds, tasksOf } from '../../../../src/coordinators/group/streams/tasks.ts'
 import { SeededRandom } from '../../../../src/env/virtual/random.ts'
@@ -86,7 +86,7 @@ class World {
     }
   }
 
-  #ask(memberId: string, memberEpoch: number, o: Partial<StreamsRequest>): StreamsAnswer | undefined {
+  #ask(memberId: string, memberEpoch: number, o: Partial<StreamsRequest>): StreamsResponse | undefined {
     const body: StreamsRequest = {
       groupId: 'g',
       memberId,

@@ -1,6 +1,6 @@
 // Faults that aim at clients of one broker: rebalances, expelled members, errors of one partition, throttling.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { ask } from '../../../../src/broker/direct-requests.ts'
+import { requestDirectly } from '../../../../src/broker/direct-requests.ts'
 import { memoryEnv } from '../../../../src/env/memory/env.ts'
 import { Kafka } from '../../../../src/index/kafka.ts'
 import { Connection } from '../../../../src/net/kafka/connection.ts'
@@ -67,7 +67,7 @@ async function consumerMember(): Promise<() => Promise<number[] | string>> {
   const fixed = { groupId, memberId: 'a', instanceId: null, rackId: null, rebalanceTimeoutMs: 10_000, serverAssignor: null }
   return async () => {
     const request = { ...fixed, ...member, subscribedTopicNames: [topic], subscribedTopicRegex: null }
-    const { errorCode, memberEpoch, assignment } = await ask(cluster.brokers[0]!, ConsumerGroupHeartbeat, request)
+    const { errorCode, memberEpoch, assignment } = await requestDirectly(cluster.brokers[0]!, ConsumerGroupHeartbeat, request)
     if (errorCode) return errorName(errorCode)
     member = { memberEpoch, topicPartitions: assignment?.topicPartitions ?? member.topicPartitions } as typeof member
     return member.topicPartitions.flatMap(({ partitions }) => partitions)
@@ -114,10 +114,10 @@ describe('groups', () => {
   test('a share group has no rebalance, but its members can be expelled', async () => {
     await classicMember({ groupId: 'makes-the-offsets-topic' })
     const request = { groupId, memberId: 'a', memberEpoch: 0, rackId: null, subscribedTopicNames: [topic] }
-    const { memberEpoch } = await ask(cluster.brokers[0]!, ShareGroupHeartbeat, request)
+    const { memberEpoch } = await requestDirectly(cluster.brokers[0]!, ShareGroupHeartbeat, request)
     await expect(cluster.rebalance(groupId)).rejects.toThrow('is a share group, in which no rebalance can be ordered: expel')
     expect(await cluster.expel(groupId)).toEqual(['a'])
-    const { errorCode } = await ask(cluster.brokers[0]!, ShareGroupHeartbeat, { ...request, memberEpoch: memberEpoch! })
+    const { errorCode } = await requestDirectly(cluster.brokers[0]!, ShareGroupHeartbeat, { ...request, memberEpoch: memberEpoch! })
     expect(errorName(errorCode!)).toBe('UNKNOWN_MEMBER_ID')
     await expect(cluster.expel(groupId)).rejects.toThrow('has no members')
   })

@@ -47,14 +47,14 @@ export const LOG_MUTANTS: readonly Mutant[] = [
   {
     name: 'a disk budget goes by the coordinators that have answered',
     file: 'src/broker/disk-budget/positions.ts',
-    text: 'answers.length === leaderIds.size && ',
+    text: 'responses.length === leaderIds.size && ',
     replacement: '',
     also: [{ file: 'src/broker/disk-budget/positions.ts', text: 'if (leaderIds.has(-1)) return undefined', replacement: '' }],
     caughtBy: 'test/broker/disk-budget/replicas.test.ts',
   },
   {
     name: 'a leader carries out the order of a disk budget unchecked',
-    file: 'src/broker/disk-budget/orders.ts',
+    file: 'src/broker/disk-budget/budget-requests.ts',
     text: 'endOffset > deletableEndOffset(read, { takesUnread, wallTime: clock.wallTime() })',
     replacement: 'endOffset > read.lastStableOffset',
     caughtBy: 'test/broker/disk-budget/replicas.test.ts',

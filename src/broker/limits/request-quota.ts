@@ -8,7 +8,7 @@ import type { Refusal } from '../authorization.ts'
 /** Maximum throttle time for the request_percentage quota, as in Kafka. */
 const MAX_TIME_THROTTLE_MS = 1000
 
-export class Allowance {
+export class RequestQuota {
   readonly #quotas: ClientQuotas
   readonly #client: QuotaClient
   readonly #clock: Clock
@@ -33,7 +33,7 @@ export class Allowance {
   }
 
   /** Charges handler time to the request_percentage quota. 1,000 ms per second are 100 percent, or one core. */
-  worked(ms: number): void {
+  chargeTime(ms: number): void {
     this.charge('request_percentage', ms / 10)
   }
 
@@ -58,16 +58,16 @@ export class Allowance {
  * @param o.partitionsOf  how many partitions a change creates or deletes
  */
 export function beyondQuota<T>(
-  allowance: Allowance | undefined,
+  quota: RequestQuota | undefined,
   o: { readonly isStrict: boolean; readonly partitionsOf: (change: T) => number },
 ): (change: T) => Refusal | undefined {
-  if (allowance === undefined) return () => undefined
+  if (quota === undefined) return () => undefined
   return change => {
     // An invalid request can have a negative partition count, which must not refund quota.
     const partitions = Math.max(0, o.partitionsOf(change))
-    if (allowance.mayChange(partitions)) return undefined
+    if (quota.mayChange(partitions)) return undefined
     if (o.isStrict) return { errorCode: THROTTLING_QUOTA_EXCEEDED, errorMessage: errorMessage(THROTTLING_QUOTA_EXCEEDED) }
-    allowance.charge('controller_mutation_rate', partitions)
+    quota.charge('controller_mutation_rate', partitions)
     return undefined
   }
 }

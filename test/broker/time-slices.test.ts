@@ -1,6 +1,6 @@
 // Long lists are handled in slices, with other requests in between. The result is the same as without slices.
 import { describe, expect, test } from 'vitest'
-import { Slices } from '../../src/broker/slices.ts'
+import { TimeSlices } from '../../src/broker/time-slices.ts'
 import { Fetch } from '../../src/protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../src/protocol/api/02-list-offsets.ts'
 import { Metadata } from '../../src/protocol/api/03-metadata.ts'
@@ -19,7 +19,7 @@ const times = <T>(count: number, make: (i: number) => T) => Array.from({ length:
 
 describe('a slice', () => {
   function slicesOf(clock: HandClock, rest: (tookMs: number) => Promise<boolean>) {
-    return new Slices(clock, { rest })
+    return new TimeSlices(clock, { rest })
   }
 
   test('ends after some milliseconds, and the next one begins after other requests', async () => {

@@ -11,10 +11,10 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import { keyOf } from '../../replication/replication-world.ts'
 import type { Broker } from '../broker.ts'
 import type { Deletion } from './plan.ts'
-import { askPositions, type Positions, readLogOf } from './positions.ts'
+import { fetchPositions, type Positions, readLogOf } from './positions.ts'
 import { deletableEndOffset, lossesOf } from './unread.ts'
 
-const ORDER = schema('order of a disk budget', '0', {
+const REQUEST = schema('order of a disk budget', '0', {
   flex: 0,
   fields: {
     nodeId: i32,
@@ -27,14 +27,14 @@ const ORDER = schema('order of a disk budget', '0', {
     closings: arr({ topicId: uuid, partition: i32, endOffset: i64 }).tag(FIRST_OWN_TAG, '0+'),
   },
 })
-const ANSWER = schema('answer to a disk budget', '0', {
+const RESPONSE = schema('answer to a disk budget', '0', {
   flex: 0,
   fields: { leftBytes: i64, done: arr({ topicId: uuid, partition: i32 }) },
 })
-export const BUDGET_ORDER = codecOfSchemas(ORDER, ANSWER)
+export const BUDGET_REQUEST = codecOfSchemas(REQUEST, RESPONSE)
 
-export type Order = ReturnType<typeof BUDGET_ORDER.request.decode>
-type Answer = ReturnType<typeof BUDGET_ORDER.response.decode>
+export type BudgetRequest = ReturnType<typeof BUDGET_REQUEST.request.decode>
+type Response = ReturnType<typeof BUDGET_REQUEST.response.decode>
 
 /** Whether a disk budget may delete records of this log. With tiered storage it deletes none: it only removes local copies. */
 export function isDeletable({ topic, log }: LocalReplica): boolean {
@@ -43,28 +43,28 @@ export function isDeletable({ topic, log }: LocalReplica): boolean {
 }
 
 /** Applies a budget request on the leader. @returns the remaining granted bytes, and the partitions whose deletion succeeded */
-export async function carryOut(broker: Broker, { deletions, closings, ...grant }: Order): Promise<Answer> {
+export async function handleBudgetRequest(broker: Broker, { deletions, closings, ...grant }: BudgetRequest): Promise<Response> {
   const replicas = broker.replicas.all()
   const leftBytes = broker.grants.renew(grant, replicas)
   closeSegments(replicas, closings)
-  const ordered = new Map(deletions.map(deletion => [keyOf(deletion), deletion]))
+  const requested = new Map(deletions.map(deletion => [keyOf(deletion), deletion]))
   const wanted = replicas.flatMap((log): Deletion<LocalReplica>[] => {
     if (!log.isServing || !isDeletable(log)) return []
-    const deletion = ordered.get(keyOf(log))
+    const deletion = requested.get(keyOf(log))
     if (deletion !== undefined) return [{ ...deletion, log }]
     // The follower's log start offset can be ahead of ours, if it advanced it as leader and died before replicating it. Catch up with it.
     const endOffset = log.leader!.followers.get(grant.nodeId)?.logStartOffset ?? 0
     return endOffset > log.log.logStartOffset ? [{ log, endOffset, takesUnread: false }] : []
   })
-  const positions = await askPositions(
+  const positions = await fetchPositions(
     broker,
     wanted.map(({ log }) => log),
   )
-  const isDone = await Promise.all(wanted.map(deletion => shorten(broker, deletion, { positions, nodeId: grant.nodeId })))
+  const isDone = await Promise.all(wanted.map(deletion => advanceLogStart(broker, deletion, { positions, nodeId: grant.nodeId })))
   return { leftBytes, done: wanted.filter((_, i) => isDone[i]).map(({ log: { topicId, partition } }) => ({ topicId, partition })) }
 }
 
-function closeSegments(replicas: readonly LocalReplica[], closings: Order['closings']): void {
+function closeSegments(replicas: readonly LocalReplica[], closings: BudgetRequest['closings']): void {
   const endOffsets = new Map(closings.map(closing => [keyOf(closing), closing.endOffset]))
   for (const replica of replicas) {
     const endOffset = endOffsets.get(keyOf(replica))
@@ -74,7 +74,7 @@ function closeSegments(replicas: readonly LocalReplica[], closings: Order['closi
 }
 
 /** Advances the log start offset to `endOffset`. @returns false if the deletion is not allowed, or failed */
-async function shorten(
+async function advanceLogStart(
   broker: Broker,
   { log: replica, endOffset, takesUnread }: Deletion<LocalReplica>,
   { positions, nodeId }: { readonly positions: Positions | undefined; readonly nodeId: number },

@@ -7,19 +7,19 @@ import { ProtocolError } from '../protocol/errors.ts'
 
 const SLICE_MS = 2
 /** Maximum number of elements per slice. Simulations depend on this limit, because their clock does not advance during work. */
-const SLICE_THINGS = 2048
+const SLICE_ELEMENTS = 2048
 /** The clock is read once per this many elements. */
-const THINGS_PER_CHECK = 16
+const ELEMENTS_PER_CHECK = 16
 
 /** Splits the work of one request into time slices, and yields to other requests between them. */
-export class Slices {
+export class TimeSlices {
   readonly #clock: Clock
   readonly #connection: Pick<ServerConnection, 'rest'>
   /** True while a slice is being timed. Reset on each event loop turn, so that time spent waiting does not count as work. */
   #isRunning = false
   #startedAt = 0
-  #things = 0
-  #nextCheck = THINGS_PER_CHECK
+  #elements = 0
+  #nextCheck = ELEMENTS_PER_CHECK
   #wasLong = false
 
   constructor(clock: Clock, connection: Pick<ServerConnection, 'rest'>) {
@@ -36,19 +36,19 @@ export class Slices {
    * Whether the current time slice is used up. Call it before each element of a list, and `await next()` if it returns true.
    * @param elements  the cost of this element; an ordinary element costs 1
    */
-  isOver(things = 1): boolean {
-    this.#things += things
-    if (this.#things < this.#nextCheck) return false
-    this.#nextCheck = this.#things + THINGS_PER_CHECK
+  isOver(elements = 1): boolean {
+    this.#elements += elements
+    if (this.#elements < this.#nextCheck) return false
+    this.#nextCheck = this.#elements + ELEMENTS_PER_CHECK
     if (!this.#isRunning) {
       this.#isRunning = true
       this.#startedAt = this.#clock.now()
-      this.#things = 0
-      this.#nextCheck = THINGS_PER_CHECK
+      this.#elements = 0
+      this.#nextCheck = ELEMENTS_PER_CHECK
       this.#clock.turn(() => void (this.#isRunning = false))
       return false
     }
-    return this.#things >= SLICE_THINGS || this.#clock.now() - this.#startedAt >= SLICE_MS
+    return this.#elements >= SLICE_ELEMENTS || this.#clock.now() - this.#startedAt >= SLICE_MS
   }
 
   /**
@@ -59,16 +59,16 @@ export class Slices {
     this.#wasLong = true
     if (!(await this.#connection.rest(this.#clock.now() - this.#startedAt))) throw new ProtocolError('client closed')
     this.#isRunning = false
-    this.#things = THINGS_PER_CHECK
-    this.#nextCheck = THINGS_PER_CHECK
+    this.#elements = ELEMENTS_PER_CHECK
+    this.#nextCheck = ELEMENTS_PER_CHECK
   }
 
   /** Runs a generator to its end, in time slices. @throws ProtocolError if the client disconnects, and whatever the generator throws */
-  async run<T>(steps: Generator<undefined, T>, thingsPerStep: number): Promise<T> {
+  async run<T>(steps: Generator<undefined, T>, elementsPerStep: number): Promise<T> {
     for (;;) {
       const { done, value } = steps.next()
       if (done === true) return value
-      if (this.isOver(thingsPerStep)) await this.next()
+      if (this.isOver(elementsPerStep)) await this.next()
     }
   }
 

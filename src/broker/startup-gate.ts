@@ -7,7 +7,7 @@ import type { IncomingRequest } from '../net/kafka/server.ts'
 
 const MAX_WAIT_MS = TIME.requestsAtStart.size
 
-export class Gate {
+export class StartupGate {
   readonly #env: Env
   readonly #receive: (request: IncomingRequest) => void
   #held: { readonly request: IncomingRequest; readonly until: number }[] = []
@@ -25,7 +25,7 @@ export class Gate {
       return
     }
     this.#held.push({ request, until: this.#env.clock.now() + MAX_WAIT_MS })
-    this.#timer ??= this.#env.clock.setTimer(MAX_WAIT_MS, () => this.#sendAway())
+    this.#timer ??= this.#env.clock.setTimer(MAX_WAIT_MS, () => this.#closeExpired())
   }
 
   open(): void {
@@ -34,12 +34,12 @@ export class Gate {
     for (const { request } of this.#held.splice(0)) this.#receive(request)
   }
 
-  #sendAway(): void {
+  #closeExpired(): void {
     const now = this.#env.clock.now()
     const late = this.#held.filter(({ until }) => until <= now)
     this.#held = this.#held.filter(({ until }) => until > now)
     const [next] = this.#held
-    this.#timer = next && this.#env.clock.setTimer(next.until - now, () => this.#sendAway())
+    this.#timer = next && this.#env.clock.setTimer(next.until - now, () => this.#closeExpired())
     for (const { request } of late) request.close('the node is starting: it waits for its controllers')
   }
 }

@@ -12,7 +12,7 @@ const LARGEST_READ_BYTES = 4 * 1024 * 1024
 /** A fetch of at most this many partitions may always wait, even if the node's limit on watched partitions is reached. */
 const FEW_WATCHES = 100
 
-export class AnswerMemory {
+export class ResponseMemory {
   readonly #unsentBytes: () => number
   readonly #limitBytes: number
   readonly #hardLimitBytes: number
@@ -63,27 +63,27 @@ export class AnswerMemory {
 
 /** Tracks how many bytes one Fetch or ShareFetch may still read, given its maxBytes and the node's free memory. */
 export class ReadBudget {
-  readonly #memory: AnswerMemory
+  readonly #memory: ResponseMemory
   readonly #maxBytes: number
   /** Bytes that completed reads have added to the response. */
-  #answerBytes = 0
+  #responseBytes = 0
   /** Bytes of completed reads, plus the bytes reserved for reads in progress. */
   #heldBytes = 0
   /** Incremented by `release`, so that a read that started before the release is ignored when it completes. */
   #round = 0
 
-  constructor(memory: AnswerMemory, maxBytes: number) {
+  constructor(memory: ResponseMemory, maxBytes: number) {
     this.#memory = memory
     this.#maxBytes = maxBytes
   }
 
-  get answerBytes(): number {
-    return this.#answerBytes
+  get responseBytes(): number {
+    return this.#responseBytes
   }
 
   /** Bytes that the response may still take. Negative after a first batch that exceeds the limit. */
-  get answerLeftBytes(): number {
-    return this.#maxBytes - this.#answerBytes
+  get responseLeftBytes(): number {
+    return this.#maxBytes - this.#responseBytes
   }
 
   /** Bytes of the node's memory that this request may still take, beyond one batch. */
@@ -93,7 +93,7 @@ export class ReadBudget {
 
   /** The limit of the next read. */
   get leftBytes(): number {
-    return Math.max(0, Math.min(this.answerLeftBytes, this.memoryLeftBytes))
+    return Math.max(0, Math.min(this.responseLeftBytes, this.memoryLeftBytes))
   }
 
   /** Whether the first read of the response may return one batch beyond its limit. */
@@ -102,21 +102,21 @@ export class ReadBudget {
   }
 
   /** Reserves memory for a read. @returns a function to call with the number of bytes that go into the response */
-  reserve(maxBytes: number): (broughtBytes: number) => void {
+  reserve(maxBytes: number): (readBytes: number) => void {
     const reserved = Math.min(maxBytes, LARGEST_READ_BYTES)
     this.#hold(reserved)
     const round = this.#round
-    return broughtBytes => {
+    return readBytes => {
       if (round !== this.#round) return
-      this.#answerBytes += broughtBytes
-      this.#hold(broughtBytes - reserved)
+      this.#responseBytes += readBytes
+      this.#hold(readBytes - reserved)
     }
   }
 
   /** Releases everything, also the reservations of reads that are not finished. The response is empty again. */
-  giveBack(): void {
+  release(): void {
     this.#round++
-    this.#answerBytes = 0
+    this.#responseBytes = 0
     this.#hold(-this.#heldBytes)
   }
 
