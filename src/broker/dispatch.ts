@@ -313,12 +313,12 @@ export class Dispatcher {
     const cause = error instanceof Error ? (error.stack ?? error.message) : String(error)
     this.#broker.env.logger.log('error', 'request failed', { api: handler.api.name, cause })
     if (error instanceof EnvError) return { errorCode: KAFKA_STORAGE_ERROR, errorMessage: error.message }
-    return { errorCode: UNKNOWN_SERVER_ERROR, errorMessage: 'The server met an error of its own; its log says more.' }
+    return { errorCode: UNKNOWN_SERVER_ERROR, errorMessage: 'The broker had an internal error. Look for "request failed" in its log.' }
   }
 
   /** Closes the connection and stops the node, after an internal error that cannot be turned into a response. */
   #stop(error: unknown, request: IncomingRequest): void {
-    request.close('the node met an error of its own')
+    request.close('the node had an internal error, and is stopping')
     this.#fail(error instanceof Error ? error : new Error(String(error)))
   }
 }
@@ -411,7 +411,7 @@ function route(frame: Buffer, apis: ServedApis): Pick<PendingRequest, 'handler' 
     const served = `${handler.api.name} v${apiVersion} is not served, only v${minVersion} to v${maxVersion}`
     throw new ProtocolError(
       served,
-      apiVersion < minVersion ? { advice: 'update the client: it speaks as clients did before Kafka 2.1' } : {},
+      apiVersion < minVersion ? { advice: 'update the client: it uses a protocol version from before Kafka 2.1' } : {},
     )
   }
   return { handler, header }

@@ -53,7 +53,7 @@ export function disconnectIfStale({ replicas, config }: Broker, context: Request
   // A long-expired lease disconnects only producers whose batches were refused. If the controller is down, the leases of all brokers
   // expire, so consumers and tools would gain nothing by switching brokers.
   const isCutOff = refusedBatches !== undefined && config['broker.demotion.enable'] && replicas.all()[0]?.isLeaseLongOver === true
-  if (replicas.isOutdated || isCutOff) context.closeReason = 'the metadata of this broker are out of date'
+  if (replicas.isOutdated || isCutOff) context.closeReason = 'this broker may have stale metadata, so the client should use another broker'
 }
 
 const NOBODY: readonly number[] = []

@@ -40,6 +40,6 @@ export class StartupGate {
     this.#held = this.#held.filter(({ until }) => until > now)
     const [next] = this.#held
     this.#timer = next && this.#env.clock.setTimer(next.until - now, () => this.#closeExpired())
-    for (const { request } of late) request.close('the node is starting: it waits for its controllers')
+    for (const { request } of late) request.close('the node is still starting, and is waiting for the controller quorum')
   }
 }

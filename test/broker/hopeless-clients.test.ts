@@ -38,7 +38,7 @@ test.each<[string, Buffer, string, string]>([
   [
     'a login',
     Buffer.concat([frameOf(Uint8Array.of(0, 17, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 1, 0x61))]),
-    'wants to log in',
+    'does not use SASL',
     'security.protocol=PLAINTEXT',
   ],
 ])('%s causes a warning with the client and what to change', async (_, bytes, reason, advice) => {

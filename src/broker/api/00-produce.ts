@@ -369,8 +369,8 @@ function unverifiedError(verified: VerificationResult | undefined): number {
 function refuseAfterGap(entry: PartitionResponse, { firstSequence, errorCode, heldBack }: RefusedBatches): number {
   entry.errorMessage =
     heldBack?.sequence === firstSequence
-      ? 'The former leader may have refused earlier batches of this producer. Send all unacknowledged ones again, the oldest first.'
-      : `The batch with sequence ${firstSequence} must come first. It was refused for a moment: send it again, then this one.`
+      ? 'The leader has changed, and earlier batches of this producer may be missing. Resend all unacknowledged batches in order.'
+      : `An earlier batch (sequence ${firstSequence}) failed with a retriable error. Resend that batch first, and then this batch.`
   return errorCode
 }
 

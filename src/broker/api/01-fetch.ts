@@ -59,7 +59,7 @@ type PartitionResponse = Response['responses'][number]['partitions'][number]
 export const fetch = handler(Fetch, {
   async handle(broker, request, context) {
     if (Math.max(request.replicaId, request.replicaState.replicaId) >= 0) {
-      return new CloseConnection('a replica fetches on a client listener')
+      return new CloseConnection('a Fetch request has a replica id, but followers must use the internal listener')
     }
     checkIsolationLevel(request.isolationLevel)
     const session = await beginSession(broker, request, context)

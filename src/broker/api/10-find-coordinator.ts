@@ -31,7 +31,7 @@ type Found = NonNullable<ResponseOf<typeof FindCoordinator>['coordinators']>[num
 const GROUP = 0
 const TRANSACTION = 1
 const SHARE = 2
-const NO_TRANSACTIONS = 'The cluster does not allow transactions yet. When all nodes run this release: ottla cluster upgrade --execute'
+const NO_TRANSACTIONS = 'Transactions are not enabled yet. Upgrade all nodes to this release, then run: ottla cluster upgrade --execute'
 const FIRST_VERSION_OF_KEYS = 4
 const FIRST_VERSION_OF_SHARE = 6
 /** The coordinator key of a share partition: `groupId:topicId:partition`. */

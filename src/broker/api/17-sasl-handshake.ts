@@ -13,7 +13,7 @@ export const saslHandshake = adminHandler(SaslHandshake, {
   handle(broker, { mechanism }, context) {
     const { login } = context.session
     if (login !== undefined) return chooseMechanism(broker, login, mechanism, context)
-    context.closeReason = 'the client wants to log in, but this listener has no logins'
+    context.closeReason = 'the client tried to log in with SASL, but this listener does not use SASL'
     context.connection.warn(context.closeReason, 'set security.protocol=PLAINTEXT (or SSL) in the client')
     return { errorCode: ILLEGAL_SASL_STATE, mechanisms: [] }
   },

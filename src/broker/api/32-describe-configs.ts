@@ -64,7 +64,7 @@ function describe(broker: AdminNode, request: Request, resource: Resource): Resu
       return refused(
         resource,
         INVALID_REQUEST,
-        `Resources of type ${resource.resourceType} have no configs here; ask for a topic (2), a broker (4), its logger (8) or a group (32).`,
+        `Config resource type ${resource.resourceType} is not supported. Use topic (2), broker (4), broker logger (8) or group (32).`,
       )
   }
 }

@@ -11,7 +11,7 @@ const NOTHING = Buffer.alloc(0)
 export const saslAuthenticate = adminHandler(SaslAuthenticate, {
   async handle(broker, { authBytes }, context) {
     if (context.session.login === undefined)
-      return { errorCode: ILLEGAL_SASL_STATE, errorMessage: 'This listener has no logins', authBytes: NOTHING }
+      return { errorCode: ILLEGAL_SASL_STATE, errorMessage: 'This listener does not use SASL', authBytes: NOTHING }
     const result = await takeLoginStep(broker, context, { type: 'token', bytes: authBytes })
     if (result.type === 'refuse') context.closeReason = result.message
     if ('errorCode' in result) return { errorCode: result.errorCode, errorMessage: result.message, authBytes: NOTHING }

@@ -52,7 +52,8 @@ function check(components: readonly Component[]): void {
     if (types.has(entityType)) refuse(`Entity type ${entityType} cannot appear more than once in the filter.`)
     if (!known.includes(entityType)) throw new KafkaError(UNSUPPORTED_VERSION, `Unsupported entity type ${entityType}`)
     if (![EXACT, DEFAULT, ANY_SPECIFIED].includes(matchType)) refuse(`Unknown match type ${matchType}`)
-    if ((matchType === EXACT) !== (match !== null)) refuse(`A match string belongs to match type ${EXACT} alone.`)
+    if ((matchType === EXACT) !== (match !== null))
+      refuse(`A match string is required for match type ${EXACT} (exact), and must be null for other types.`)
     types.add(entityType)
   }
   if (types.has('ip') && types.size > 1)

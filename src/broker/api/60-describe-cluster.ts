@@ -52,7 +52,7 @@ export function describeControllers(find: FindControllers): AdminHandler {
       if ((image.features.get('metadata.version') ?? FIRST_LEVEL_WITH_CONTROLLERS) < FIRST_LEVEL_WITH_CONTROLLERS)
         return refused(
           UNSUPPORTED_VERSION,
-          `Controllers serve tools from metadata.version ${FIRST_LEVEL_WITH_CONTROLLERS} on. Ask a broker.`,
+          `Admin requests to a controller need metadata.version ${FIRST_LEVEL_WITH_CONTROLLERS} or higher. Connect to a broker instead.`,
         )
       const { activeId, endpoints } = await find()
       return {

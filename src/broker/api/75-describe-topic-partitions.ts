@@ -41,7 +41,7 @@ async function pageOf(broker: Broker, { topics, responsePartitionLimit, cursor }
     throw new KafkaError(INVALID_REQUEST, `The cursor's partition ${cursor.partitionIndex} is negative.`)
   const all = topics.length === 0
   if (!all && cursor !== null && !topics.some(({ name }) => name === cursor.topicName))
-    throw new KafkaError(INVALID_REQUEST, `The cursor's topic ${cursor.topicName} is not among those asked for.`)
+    throw new KafkaError(INVALID_REQUEST, `The cursor's topic ${cursor.topicName} is not in the request's list of topics.`)
   const from = cursor?.topicName ?? ''
   const names = [...new Set(all ? broker.image.topics.keys() : topics.map(({ name }) => name))].filter(name => name >= from).sort()
   let left = Math.max(1, Math.min(responsePartitionLimit, broker.config['max.request.partition.size.limit']))

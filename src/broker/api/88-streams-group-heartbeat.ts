@@ -70,7 +70,7 @@ async function create({ topicCreation }: Broker, topics: readonly InternalTopic[
   const shown = refused
     .slice(0, SHOWN_FAILURES)
     .map(([name, { errorCode, errorMessage: said }]) => `${name}: ${said ?? errorMessage(errorCode)}`)
-  return `${refused.length} could not be created. ${shown.join(' ')}`
+  return `${refused.length} of the internal topics could not be created. ${shown.join(' ')}`
 }
 
 function withProblem(response: StreamsResponse, problem: string): StreamsResponse {

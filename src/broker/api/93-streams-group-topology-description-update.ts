@@ -34,7 +34,7 @@ function problemOf(o: { readonly groupId: string; readonly memberId: string; rea
   if (o.groupId.trim() === '') return "GroupId can't be empty."
   const types = new Set<number>(Object.values(NODE_TYPE))
   const odd = subtopologies.flatMap(({ nodes }) => nodes).find(({ nodeType }) => !types.has(nodeType))
-  if (odd !== undefined) return `Node ${odd.name} has the type ${odd.nodeType}, which is unknown.`
+  if (odd !== undefined) return `Topology node ${odd.name} has the unknown type ${odd.nodeType}.`
   const isComplete = globalStores.every(
     ({ source, processor }) => source.nodeType === NODE_TYPE.source && processor.nodeType === NODE_TYPE.processor,
   )

@@ -24,7 +24,7 @@ const OFFER = schema('offer of records', '0', {
     replicaId: i32.tag(FIRST_OWN_TAG, '0+', -1),
   },
 })
-const RESPONSE = schema('answer to an offer of records', '0', {
+const RESPONSE = schema('response to an offer of records', '0', {
   flex: 0,
   fields: {
     errorCode: i16,

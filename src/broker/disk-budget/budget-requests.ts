@@ -14,7 +14,7 @@ import type { Deletion } from './plan.ts'
 import { fetchPositions, type Positions, readLogOf } from './positions.ts'
 import { deletableEndOffset, lossesOf } from './unread.ts'
 
-const REQUEST = schema('order of a disk budget', '0', {
+const REQUEST = schema('disk budget request', '0', {
   flex: 0,
   fields: {
     nodeId: i32,
@@ -27,7 +27,7 @@ const REQUEST = schema('order of a disk budget', '0', {
     closings: arr({ topicId: uuid, partition: i32, endOffset: i64 }).tag(FIRST_OWN_TAG, '0+'),
   },
 })
-const RESPONSE = schema('answer to a disk budget', '0', {
+const RESPONSE = schema('disk budget response', '0', {
   flex: 0,
   fields: { leftBytes: i64, done: arr({ topicId: uuid, partition: i32 }) },
 })
@@ -87,7 +87,8 @@ async function advanceLogStart(
   // Log the warning before deleting, so that a crash cannot leave the loss unreported.
   const losses = lossesOf(read.positions, { fromOffset: log.nextLogStartOffset, endOffset })
   for (const { groupId, recordCount } of losses) {
-    const group = groupId ?? (positions === undefined ? '(not known: a coordinator does not respond)' : '(none has committed an offset)')
+    const group =
+      groupId ?? (positions === undefined ? '(not known: a coordinator does not respond)' : '(no group has committed an offset)')
     logger.log('warn', 'deleted unread records for a disk budget', {
       group,
       topic,

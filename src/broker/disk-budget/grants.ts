@@ -97,7 +97,7 @@ export class Grants implements AppendBudget {
     if (this.isEmpty) return undefined
     for (const { nodeId, maxBatchBytes, leftBytes, overdraftBytes, refusal } of this.#of(replica)) {
       if (b.length > maxBatchBytes) {
-        const message = `The record batch has ${b.length} bytes, and the disk budget of node ${nodeId} takes at most ${maxBatchBytes} at once`
+        const message = `The record batch has ${b.length} bytes, but the disk budget of node ${nodeId} allows at most ${maxBatchBytes} per batch`
         return rejected(RECORD_LIST_TOO_LARGE, message)
       }
       if (refusal !== null || leftBytes < -overdraftBytes) return rejected(KAFKA_STORAGE_ERROR, refusal ?? tooSlow(nodeId))
@@ -133,5 +133,5 @@ export class Grants implements AppendBudget {
 }
 
 function tooSlow(nodeId: number): string {
-  return `Node ${nodeId} is at its disk budget, and has not freed space for these records yet`
+  return `Node ${nodeId} has reached its disk budget (disk.budget), and has not freed space for these records yet`
 }

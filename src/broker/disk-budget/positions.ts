@@ -21,7 +21,7 @@ import { ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { type GroupPosition, type ReadLog, readEndOffset, slowestOf } from './unread.ts'
 
-const REQUEST = schema('question about the positions of groups', '0', {
+const REQUEST = schema('request about the positions of groups', '0', {
   flex: 0,
   fields: { topics: arr({ name: str, topicId: uuid }), offsetsPartitions: arr(i32), sharePartitions: arr(i32) },
 })

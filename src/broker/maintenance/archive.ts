@@ -37,7 +37,7 @@ export function archiveFlag(name: 'isSetBack' | 'isLeft'): KvOperation {
 /** An opaque message between the archive components of two brokers. An empty response means that the receiver is not archiving. */
 export const ARCHIVE_MESSAGE = codecOfSchemas(
   schema('message to an archive', '0', { flex: 0, fields: { payload: bytes } }),
-  schema('answer of an archive', '0', { flex: 0, fields: { payload: bytes } }),
+  schema('response of an archive', '0', { flex: 0, fields: { payload: bytes } }),
 )
 
 /** Opens the archive that the configuration names, before the logs are opened. It does not wait for the store. */

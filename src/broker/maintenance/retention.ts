@@ -56,7 +56,7 @@ export class RetentionTask {
       const { topic, partition, log } = replica
       const endOffset = Math.min(log.logStartOffset, keptFrom)
       for (const { groupId, recordCount } of lossesOf(read.positions, { fromOffset: read.logStartOffset, endOffset })) {
-        const lost = { group: groupId ?? '(none has committed an offset)', topic, partition, recordCount, endOffset }
+        const lost = { group: groupId ?? '(no group has committed an offset)', topic, partition, recordCount, endOffset }
         env.logger.log('warn', 'deleted unread records after retention.keep.unread.ms', lost)
       }
     })

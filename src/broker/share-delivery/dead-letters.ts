@@ -55,13 +55,13 @@ interface AppendRequest {
 }
 
 const REQUEST = schema('dead letters', '0', { flex: 0, fields: { topicId: uuid, partition: i32, batch: bytes } })
-const RESPONSE = schema('answer about dead letters', '0', { flex: 0, fields: { errorCode: i16 } })
+const RESPONSE = schema('response about dead letters', '0', { flex: 0, fields: { errorCode: i16 } })
 export const DEAD_LETTERS = codecOfSchemas(REQUEST, RESPONSE)
 
 const READ_BYTES = 1024 * 1024
 /** Errors that the records themselves cause, so that a retry would fail again. */
 const REFUSALS: ReadonlySet<number> = new Set([INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE])
-const NO_KEY = 'it is compacted, and their copies have no key'
+const NO_KEY = 'the dead letter topic is compacted, and these dead letters have no key'
 /** The settings of a dead letter topic that the broker creates. */
 const OWN_SETTINGS = [
   { name: 'errors.deadletterqueue.group.enable', value: 'true' },
@@ -88,9 +88,10 @@ export class DeadLetters {
   /** Writes failed records to the dead letter topic. @returns the last offset that was written or dropped; undefined: retry later */
   async write(source: FailedIn, failed: FailedRange): Promise<number | undefined> {
     const settings = this.#broker.shares?.settingsOf(source.key.groupId).deadLetters
-    if (settings === undefined) return this.#drop(source, failed, { deadLetterTopic: '', cause: 'the group has none any more' })
+    if (settings === undefined)
+      return this.#drop(source, failed, { deadLetterTopic: '', cause: 'the group no longer has a dead letter topic' })
     const { topic: name, copiesRecords } = settings
-    const found = source.replica.topic === name ? 'the records failed in this topic itself' : await this.#find(name)
+    const found = source.replica.topic === name ? 'the failed records are already in the dead letter topic' : await this.#find(name)
     if (found instanceof KafkaError) return this.#postpone(source, name, found.message)
     if (typeof found === 'string') return this.#drop(source, failed, { deadLetterTopic: name, cause: found })
     await this.#turnstile.enter()
@@ -108,11 +109,12 @@ export class DeadLetters {
   async #find(name: string): Promise<TopicImage | string | KafkaError> {
     const { config, topicCreation, startConfig, nodeId } = this.#broker
     const prefix = config['errors.deadletterqueue.topic.name.prefix']
-    if (!name.startsWith(prefix)) return `its name does not begin with ${prefix} (errors.deadletterqueue.topic.name.prefix)`
+    if (!name.startsWith(prefix))
+      return `the dead letter topic's name does not begin with ${prefix} (errors.deadletterqueue.topic.name.prefix)`
     let refused: CreationResult | undefined
     if (!this.#broker.image.topics.has(name)) {
       if (!config['errors.deadletterqueue.auto.create.topics.enable'])
-        return 'it does not exist, and errors.deadletterqueue.auto.create.topics.enable is false'
+        return 'the dead letter topic does not exist, and errors.deadletterqueue.auto.create.topics.enable is false'
       refused = (await topicCreation.make([{ name, configs: OWN_SETTINGS }])).get(name)
       if (refused?.errorCode === INVALID_TOPIC_EXCEPTION) return refused.errorMessage ?? errorMessage(INVALID_TOPIC_EXCEPTION)
     }
@@ -120,8 +122,11 @@ export class DeadLetters {
     const topic = image.topics.get(name)
     const isAllowed = topicValue(startConfig, configLayers(image, nodeId, name), 'errors.deadletterqueue.group.enable')
     if (topic === undefined)
-      return new KafkaError(refused?.errorCode ?? LEADER_NOT_AVAILABLE, refused?.errorMessage ?? 'It is being created.')
-    return isAllowed ? topic : 'errors.deadletterqueue.group.enable of the topic is false'
+      return new KafkaError(
+        refused?.errorCode ?? LEADER_NOT_AVAILABLE,
+        refused?.errorMessage ?? 'The dead letter topic is still being created.',
+      )
+    return isAllowed ? topic : 'errors.deadletterqueue.group.enable is false for the dead letter topic'
   }
 
   async #copy(

@@ -19,7 +19,7 @@ export interface GroupPosition {
   readonly offset: number
 }
 
-const REQUEST = schema('question about the ends of partitions', '0', {
+const REQUEST = schema('request about the ends of partitions', '0', {
   flex: 0,
   fields: { topicId: uuid, partitions: arr(i32), positions: arr({ topicId: uuid, partition: i32, offset: i64 }).tag(FIRST_OWN_TAG, '0+') },
 })

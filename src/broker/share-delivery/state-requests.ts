@@ -33,7 +33,8 @@ export async function handleStateRequest<P extends Partition>(
   requestOf: (partition: P) => ShareRequest | ToolRequest,
 ) {
   requireOnCluster(context, 'CLUSTER_ACTION')
-  if (new Set(topics.map(({ topicId }) => topicId)).size < topics.length) throw new KafkaError(INVALID_REQUEST, 'A topic is named twice.')
+  if (new Set(topics.map(({ topicId }) => topicId)).size < topics.length)
+    throw new KafkaError(INVALID_REQUEST, 'The request lists the same topic twice.')
   const results = []
   for (const { topicId, partitions } of topics) {
     const responses = []

@@ -4,7 +4,7 @@ import { KafkaError } from '../../protocol/errors.ts'
 import { arr, bool, bytes, i32, i64, schema, uuid } from '../../protocol/schema.ts'
 import type { Broker } from '../broker.ts'
 
-const REQUEST = schema('question about the local start of a log', '0', {
+const REQUEST = schema('request about the local start of a log', '0', {
   flex: 0,
   fields: { topicId: uuid, partition: i32, leaderEpoch: i32, skipsArchived: bool },
 })

@@ -87,7 +87,9 @@ export class TieringTask {
     this.#warnedOf.add(topic)
     env.logger.log('warn', 'ignored log.cleanup.policy=compact for a topic with tiered storage', {
       topic,
-      effect: policy.includes('delete') ? 'it is not compacted' : 'it is not compacted, and retention deletes none of its records',
+      effect: policy.includes('delete')
+        ? 'the topic is not compacted'
+        : 'the topic is not compacted, and retention deletes none of its records',
       advice: `ottla config set --topic ${topic} cleanup.policy=delete`,
     })
   }

@@ -15,8 +15,8 @@ const PARTITION = { topicId: uuid, partition: i32 }
  * The leader sends how many offsets it cannot read in each partition. The response lists the partitions where the receiver can read more.
  */
 export const UNREADABLE = codecOfSchemas(
-  schema('question about remote records', '0', { flex: 0, fields: { partitions: arr({ ...PARTITION, unreadableCount: i64 }) } }),
-  schema('answer about remote records', '0', { flex: 0, fields: { partitions: arr(PARTITION) } }),
+  schema('request about remote records', '0', { flex: 0, fields: { partitions: arr({ ...PARTITION, unreadableCount: i64 }) } }),
+  schema('response about remote records', '0', { flex: 0, fields: { partitions: arr(PARTITION) } }),
 )
 
 type Request = ReturnType<typeof UNREADABLE.request.decode>
@@ -105,7 +105,7 @@ export class YieldLeadershipTask {
       env.logger.log('warn', 'gave up a leadership', {
         topic,
         partition,
-        cause: 'another replica can read its remote records, and this one cannot',
+        cause: 'this broker cannot read remote records of the partition, and another in-sync replica can',
       })
       await this.#o.yieldLeadership({ topicId, partition, leaderEpoch, successors })
     }

@@ -163,7 +163,7 @@ test('a compacted topic is counted and left alone', () =>
 test('a batch that could use up the margin is refused for good', () =>
   inLab([WAITS], async lab => {
     await lab.createTopic('orders', { configs: { 'max.message.bytes': 500_000 } })
-    await expect(lab.producer.send({ topic: 'orders', value: Buffer.alloc(100_000) })).rejects.toThrow('takes at most 62500 at once')
+    await expect(lab.producer.send({ topic: 'orders', value: Buffer.alloc(100_000) })).rejects.toThrow('allows at most 62500 per batch')
   }))
 
 test('a directory takes a budget at its next start, also one that it exceeds', () =>
