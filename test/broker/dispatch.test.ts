@@ -75,7 +75,7 @@ describe.each<[string, Error, boolean]>([
   ['a mistake', new TypeError('undefined is not a function'), false],
   ['a failed assertion', new AssertionError('1 is not 2'), true],
 ])('with %s behind the handler', (_, error, stops) => {
-  test.each(versions)('%s v%i is answered', async (name, version, api) => {
+  test.each(versions)('%s v%i gets a response', async (name, version, api) => {
     const frame = Buffer.concat(encodeRequest(api, version, 7, 'c', sampleOf(api.request) as never)).subarray(4)
     const { answer, failures } = await outcomeOf(frame, brokenBroker(error))
     const decoded = decodeResponse(api, version, answer!.subarray(4))
@@ -84,7 +84,7 @@ describe.each<[string, Error, boolean]>([
   })
 })
 
-test('Produce with acks=0 gets its connection closed instead of an answer', async () => {
+test('Produce with acks=0 gets its connection closed instead of a response', async () => {
   const { api } = HANDLERS.get(0)!
   const body = { ...sampleOf(api.request), acks: 0, transactionalId: null }
   const frame = Buffer.concat(encodeRequest(api, 9, 7, 'c', body as never)).subarray(4)

@@ -182,7 +182,7 @@ async function produceTogether(client: RawClient, batches: readonly Buffer[]): P
   return responses[0]!.partitionResponses.map(({ errorCode }) => errorCode!)
 }
 
-describe('answers that clients do not read', () => {
+describe('responses that clients do not read', () => {
   test('leave memory for one batch in each fetch request, and later for none', async () => {
     await withNode(async scene => {
       const client = await scene.connect()
@@ -219,7 +219,7 @@ describe('answers that clients do not read', () => {
     expect(memory.allowsOneBatch).toBe(false)
   })
 
-  test('reads of one request share the limit of its answer, which is whole again after a wait', () => {
+  test('reads of one request share the limit of its response, which is whole again after a wait', () => {
     const budget = new ResponseMemory(() => 0).budgetFor(1000)
     budget.reserve(1000)(600)
     expect(budget.leftBytes).toBe(400)

@@ -69,7 +69,7 @@ describe('a listener with logins', () => {
       await expect(askTopics(client)).rejects.toThrow('closed')
     }))
 
-  test('holds back the answer to a wrong password, and closes the connection after it', () =>
+  test('holds back the response to a wrong password, and closes the connection after it', () =>
     withSecuredNode(async ({ connect, env }) => {
       const client = await connect()
       const startedAt = env.clock.now()

@@ -63,7 +63,7 @@ describe('a connection is closed for', () => {
   })
 })
 
-test('the requests before a malformed one are answered', async () => {
+test('the requests before a malformed one get a response', async () => {
   await withNode(async ({ connect }) => {
     const client = await connect()
     const id = client.send(Metadata, 1, { topics: null })
@@ -214,7 +214,7 @@ describe('a request that names too many resources', () => {
     })
   })
 
-  test('20,000 names are answered', async () => {
+  test('20,000 names get a response', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       const { topics } = await client.ask(Metadata, 9, { topics: names(20_000).map(name => ({ name })), allowAutoTopicCreation: false })

@@ -54,7 +54,7 @@ describe('metadata', () => {
     })
   })
 
-  test.each(Array.from({ length: 14 }, (_, version) => version))('is answered in v%i', async version => {
+  test.each(Array.from({ length: 14 }, (_, version) => version))('gets a response in v%i', async version => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       await createTopic(client, 't')
@@ -206,7 +206,7 @@ describe('ApiVersions', () => {
     })
   })
 
-  test.each([6, 99])('v%i is answered in v0 with UNSUPPORTED_VERSION and the range of ApiVersions', async version => {
+  test.each([6, 99])('v%i gets a response in v0 with UNSUPPORTED_VERSION and the range of ApiVersions', async version => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       client.sendBytes(Buffer.from([0, 0, 0, 12, 0, 18, 0, version, 0, 0, 0, 7, 0xff, 0xff, 0, 0]))

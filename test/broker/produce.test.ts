@@ -11,7 +11,7 @@ async function endOffset(client: RawClient, topic: string): Promise<number> {
 }
 
 describe('produce', () => {
-  test.each([-1, 1])('with acks=%i appends at the end and answers the offset', async acks => {
+  test.each([-1, 1])('with acks=%i appends at the end and returns the offset', async acks => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       await createTopic(client, 't')
@@ -26,7 +26,7 @@ describe('produce', () => {
     })
   })
 
-  test('with acks=0 gives no answer, and the next request is answered', async () => {
+  test('with acks=0 gives no response, and the next request gets a response', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       await createTopic(client, 't')
@@ -220,7 +220,7 @@ describe('produce', () => {
     })
   })
 
-  test('stores and answers overlapping requests in order', async () => {
+  test('stores and acknowledges overlapping requests in order', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       await createTopic(client, 't')

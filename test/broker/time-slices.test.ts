@@ -67,7 +67,7 @@ describe('a slice', () => {
   })
 })
 
-describe('a long list is answered like a short one', () => {
+describe('a long list is handled like a short one', () => {
   const scene = (body: (client: RawClient) => Promise<void>) =>
     withNode(async ({ connect }) => {
       const client = await connect()

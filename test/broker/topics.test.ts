@@ -13,7 +13,7 @@ const TOPIC = 2
 const BROKER = 4
 
 describe('CreateTopics', () => {
-  test('answers when the leaders serve, so a client can produce at once', async () => {
+  test('responds when the leaders serve, so a client can produce at once', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       expect(await createTopic(client, 't', { partitions: 20 })).toMatchObject({ errorCode: 0, numPartitions: 20, replicationFactor: 1 })
@@ -88,7 +88,7 @@ describe('DeleteTopics', () => {
     })
   })
 
-  test('does not delete a topic that is named twice, and answers it once', async () => {
+  test('does not delete a topic that is named twice, and reports it once', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       const { topicId } = await createTopic(client, 't')

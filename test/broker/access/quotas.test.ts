@@ -66,7 +66,7 @@ test.each<[string, number, { entityType: string; entityName: string | null }[]]>
   await withNode(async ({ connect }) => expect(await setQuota(await connect(), key, value, entity)).toBe(INVALID_REQUEST))
 })
 
-test('a producer beyond its quota has its answer at once, and the next request waits', async () => {
+test('a producer beyond its quota has its response at once, and the next request waits', async () => {
   await withNode(async ({ connect, world }) => {
     const [client, other] = [await connect(), await connect()]
     await createTopic(client, 'orders')
@@ -88,7 +88,7 @@ test('a producer beyond its quota has its answer at once, and the next request w
   })
 })
 
-test('a consumer gets no more at once than its quota allows in ten seconds, and then rests', async () => {
+test('a consumer gets no more at once than its quota allows in ten seconds, and is then throttled', async () => {
   await withNode(async ({ connect }) => {
     const client = await connect()
     await createTopic(client, 'orders')

@@ -153,7 +153,7 @@ function messenger(request: BrokerNetwork['peers']['request'] | undefined): Mess
 
 const QUESTION = { topicId, partitions: [0], positions: [] }
 
-test('a broker answers its own question without a network', async () => {
+test('a broker handles its own request without a network', async () => {
   expect(await messenger(undefined).request(1, 'latestOffsets', QUESTION)).toEqual({ offsets: [-1], lags: [] })
 })
 

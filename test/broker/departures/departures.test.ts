@@ -53,7 +53,7 @@ describe('broker/departures', () => {
       expect(departures.newLeaders()).toBeUndefined()
     }))
 
-  test('answers wait until each lost broker is fenced or back', () =>
+  test('responses wait until each lost broker is fenced or back', () =>
     inWorld(async ({ departures, answers, fence, world }) => {
       departures.hungUp(2)
       departures.hungUp(3)
@@ -66,7 +66,7 @@ describe('broker/departures', () => {
       expect(departures.newLeaders()).toBeUndefined()
     }))
 
-  test('without an election, answers wait 250 ms for a broker whose connection has ended', () =>
+  test('without an election, responses wait 250 ms for a broker whose connection has ended', () =>
     inWorld(async ({ departures, world }) => {
       departures.hungUp(2)
       await departures.newLeaders()
@@ -74,7 +74,7 @@ describe('broker/departures', () => {
       expect(departures.newLeaders()).toBeUndefined()
     }))
 
-  test('without an election, answers wait one second for a process that has ended, and only once', () =>
+  test('without an election, responses wait one second for a process that has ended, and only once', () =>
     inWorld(async ({ departures, world }) => {
       const ask = (): Promise<number[]> =>
         departures.withLiveLeaders(
@@ -90,7 +90,7 @@ describe('broker/departures', () => {
       expect(world.now).toBe(askedAt)
     }, 'refused'))
 
-  test('an answer that names no other broker is not held, whatever a ping would find', () =>
+  test('a response that names no other broker is not held, whatever a ping would find', () =>
     inWorld(async ({ departures, world }) => {
       await departures.withLiveLeaders(
         {},

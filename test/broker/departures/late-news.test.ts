@@ -67,7 +67,7 @@ describe.each([
       expect(topics[0]!.partitions[0]!.leaderId).toBe(next)
     }))
 
-  test('the next leader answers a consumer that knows of the election before it', () =>
+  test('the next leader responds to a consumer that knows of the election before it', () =>
     withLeader({ isController }, async (cluster, [leader, next]) => {
       const [a, b, c] = [await connect(cluster, next), await connect(cluster, next), await connect(cluster, next)]
       cluster.kill(leader)
@@ -123,7 +123,7 @@ test('a broker without a connection to the killed leader names the next one', ()
     expect(await leaderOf(client)).toBe(1)
   }))
 
-test('the hint in the answer to Fetch names the next leader', () =>
+test('the hint in the response to Fetch names the next leader', () =>
   withLeader({ replicas: [1, 2] }, async cluster => {
     const client = await connect(cluster, 3)
     const { topicId } = cluster.node(3).image.topics.get('t')!
@@ -150,7 +150,7 @@ test("with Kafka's timing, Metadata names the dead leader", () =>
     expect(await timeOf(cluster, async () => expect(await leaderOf(client)).toBe(leader))).toBeLessThan(30)
   }))
 
-test('a silent leader holds one answer for 200 ms, and not the next', () =>
+test('a silent leader holds one response for 200 ms, and not the next', () =>
   withLeader({}, async (cluster, [leader, next]) => {
     const [a, b] = [await connect(cluster, next), await connect(cluster, next)]
     cluster.kill(leader, { silent: true })

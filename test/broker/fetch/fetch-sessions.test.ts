@@ -55,13 +55,13 @@ function opened(cache: FetchSessions, topics: string[], nowMs = 0): number {
 }
 
 describe('a fetch with epoch', () => {
-  test('-1 has no session, and its answer names all partitions', () => {
+  test('-1 has no session, and its response names all partitions', () => {
     const cache = sessions()
     expect(fetch(cache, { sessionEpoch: -1, targets: [target('a'), target('b')] })).toMatchObject({ sessionId: 0, answered: ['a', 'b'] })
     expect(cache.size).toBe(0)
   })
 
-  test('0 opens a session, and its answer names all partitions', () => {
+  test('0 opens a session, and its response names all partitions', () => {
     const cache = sessions()
     const { sessionId, answered } = fetch(cache, { sessionEpoch: 0, targets: [target('a'), target('b')] })
     expect(sessionId).toBeGreaterThan(0)

@@ -91,7 +91,7 @@ describe('fetch', () => {
     })
   })
 
-  test('returns the stored bytes in large answers to several clients, some of which disconnect', async () => {
+  test('returns the stored bytes in large responses to several clients, some of which disconnect', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       const partitions = [0, 1, 2, 3, 4, 5]
@@ -120,7 +120,7 @@ describe('fetch', () => {
     })
   })
 
-  test('returns nothing for later partitions when the answer is full', async () => {
+  test('returns nothing for later partitions when the response is full', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       await createTopic(client, 't', { partitions: 2 })
@@ -215,7 +215,7 @@ describe('a long poll', () => {
     })
   })
 
-  test('is answered when a record arrives', async () => {
+  test('gets a response when a record arrives', async () => {
     await withNode(async ({ connect, world }) => {
       const client = await filled(connect, ['a'])
       const other = await connect()
@@ -277,7 +277,7 @@ describe('a long poll', () => {
     })
   })
 
-  test('is answered when its topic is deleted', async () => {
+  test('gets a response when its topic is deleted', async () => {
     await withNode(async ({ connect, node }) => {
       const client = await filled(connect, ['a'])
       const polled = fetchFrom(client, 't', 1, { maxWaitMs: 60_000 })
@@ -305,7 +305,7 @@ describe('a long poll', () => {
     })
   })
 
-  test('is answered when the node closes', async () => {
+  test('gets a response when the node closes', async () => {
     await withNode(async ({ connect, node, world }) => {
       const client = await filled(connect, ['a'])
       const polled = fetchFrom(client, 't', 1, { maxWaitMs: 600_000 })
@@ -336,7 +336,7 @@ describe('a fetch session', () => {
     })
   })
 
-  test('names only changes in requests and in answers', async () => {
+  test('names only changes in requests and in responses', async () => {
     await withNode(async ({ connect }) => {
       const client = await connect()
       await createTopic(client, 't', { partitions: 3 })

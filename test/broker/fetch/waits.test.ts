@@ -80,7 +80,7 @@ describe('with the budgets of the node used up', () => {
       { 'node.id': '7' },
     ))
 
-  test.each([Fetch, ShareFetch])('$name for many partitions is answered at once', api =>
+  test.each([Fetch, ShareFetch])('$name for many partitions gets a response at once', api =>
     withNode(async scene => {
       const client = await scene.connect()
       const { topicId } = await createTopic(client, 'a', { partitions: PARTITIONS })

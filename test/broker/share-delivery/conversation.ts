@@ -102,7 +102,7 @@ export class SharePartitionConversation {
       case 'locked':
         return [`locked ${effect.ranges.map(range => `${textOf(range)} (delivery ${range.deliveryCount})`).join(', ')}`]
       case 'respond':
-        return [`answer ${effect.request}: ${errors.errorName(effect.verdict.errorCode)}`]
+        return [`respond ${effect.request}: ${errors.errorName(effect.verdict.errorCode)}`]
       case 'setLockTimer':
         this.#lockTimerAt = lockDeadline(this.#partition)
         return []

@@ -49,7 +49,7 @@ test('a consumer with read_committed reads up to the oldest open transaction, an
   })
 })
 
-test('a waiting fetch with read_committed is answered when the transaction ends, and not by its records', async () => {
+test('a waiting fetch with read_committed gets a response when the transaction ends, and not by its records', async () => {
   await withNode(async scene => {
     const opened = await OpenTransactions.begin(scene)
     const reader = await scene.connect()

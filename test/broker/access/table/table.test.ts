@@ -23,7 +23,7 @@ function byQuestion(text: string): [question: string, answers: string][] {
 const kafka = new Map(byQuestion(readFileSync(new URL('./answers-of-kafka.txt', import.meta.url), 'utf8')))
 const served = QUESTIONS.filter(({ api }) => ADVERTISED.some(({ apiKey }) => apiKey === api.key))
 
-test('answers depend on permissions as in Apache Kafka', async () => {
+test('responses depend on permissions as in Apache Kafka', async () => {
   const lines: string[] = []
   await withNode(
     async ({ connect, world }) => {
