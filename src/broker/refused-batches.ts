@@ -14,6 +14,7 @@
 //   would be treated as acknowledged, or be rejected permanently (KAFKA-14359).
 // - After a leader change, it may send later batches to the new leader before it has requeued a batch that the old leader refused. The new
 //   leader knows nothing of that refusal.
+
 import type { Producer } from '../log/producers/producer-state.ts'
 import * as batch from '../protocol/batch.ts'
 import { NOT_LEADER_OR_FOLLOWER } from '../protocol/errors.ts'

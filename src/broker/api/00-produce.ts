@@ -8,10 +8,8 @@
 // - acks=all: waits for the high watermark. If the leader's lease expires meanwhile, an idempotent batch waits up to two seconds for a
 //   renewal, because an error could make the producer duplicate it under a new epoch. Other batches fail at once
 // - transactions: the coordinator is asked before the first batch of a transaction is appended (src/broker/transactions/verification.ts).
-//   Without a coordinator, transactional batches fail with TRANSACTIONAL_ID_AUTHORIZATION_FAILED, which every client reports at once and
-//   does not retry
-// - disk budgets: a request waits while space is being freed. If no space can be freed, batches get KAFKA_STORAGE_ERROR
-//   (../disk-budget/grants.ts)
+//   Without a coordinator, transactional batches fail with TRANSACTIONAL_ID_AUTHORIZATION_FAILED, which no client retries
+// - disk budgets: a request waits while space is freed. If that is impossible, batches get KAFKA_STORAGE_ERROR (../disk-budget/grants.ts)
 // - `ottla restore` writes batches at their original offsets (src/protocol/stored/restored-batches.ts)
 // We differ from Kafka: `timeoutMs` limits the wait for other replicas only. The wait for our own disk has no limit (when the disk fails,
 // the node stops). So a timeout of 0 does not fail every acks=all request on a topic with one replica.
@@ -80,10 +78,7 @@ interface Appended {
   readonly requiredOffset: number
 }
 
-/**
- * Guards against compression bombs: a request's batches may decompress to a multiple of their size plus this many bytes. The last batch may
- * exceed the limit.
- */
+/** A request's batches may decompress to a multiple of their size plus this many bytes. Only its last batch may exceed the limit. */
 const UNPACKED_PER_REQUEST_BYTES = 8 * 1024 * 1024
 /** How long after a leader change clients may still send to the old leader. They refresh their metadata every five minutes. */
 const TAKEOVER_MS = 300_000
