@@ -13,7 +13,7 @@ import { applyRecord, emptyImage, type MetadataImage } from '../../src/metadata/
 import type { MetadataRecord } from '../../src/metadata/image/records.ts'
 import { Peers } from '../../src/net/rpc/peers.ts'
 import { RpcServer } from '../../src/net/rpc/rpc.ts'
-import { RPC_FETCH, RPC_PROMISE } from '../../src/net/rpc/rpc-methods.ts'
+import { RPC_ACK, RPC_FETCH } from '../../src/net/rpc/rpc-methods.ts'
 import { setBaseOffset } from '../../src/protocol/batch.ts'
 import { encodeBatch } from '../../src/protocol/records.ts'
 import type { LocalReplica } from '../../src/replication/local-replica.ts'
@@ -65,10 +65,10 @@ async function open(
   const formats = { level: 1, min: 1, max: 1 }
   const self = () => ({ clusterId, nodeId: id, directoryId: uuidFromBytes(Buffer.alloc(16, id)), incarnationId, formats })
   const handler = {
-    request: (method: number, payload: Buffer, from: Parameters<Replicas['answerFollower']>[1]) =>
-      method === RPC_FETCH ? replicas.answerFollower(payload, from) : Promise.reject(new Error('unknown method')),
+    request: (method: number, payload: Buffer, from: Parameters<Replicas['handleFollowerFetch']>[1]) =>
+      method === RPC_FETCH ? replicas.handleFollowerFetch(payload, from) : Promise.reject(new Error('unknown method')),
     notice: (method: number, payload: Buffer, from: { readonly nodeId: number }) => {
-      if (method === RPC_PROMISE) replicas.promised(payload, from)
+      if (method === RPC_ACK) replicas.handleAcks(payload, from)
     },
   }
   const peers = new Peers(env, { self, secret: SECRET, handler, connectTimeoutMs: 1000, maxFrameBytes: MAX_FRAME_BYTES })
@@ -81,7 +81,7 @@ async function open(
     store,
     settingsOf: () => ({ log: config, minInsyncReplicas: 2 }),
     diskSpace: { refusal: undefined, appended: () => {}, metFullDisk: () => {} },
-    ruin: async () => true,
+    reportLoss: async () => true,
     yieldLeadership: async () => false,
     world: {
       image: () => image,
@@ -89,7 +89,7 @@ async function open(
       alterPartition: () => Promise.reject(new Error('nobody decides')),
       fetchFrom: (leaderId, payload, timeoutMs) => peers.requestPooled(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
       reportOldLeader: () => Promise.reject(new Error('no leader here is old')),
-      sendPromise: (leaderId, payload) => peers.notice(leaderId, 'control', RPC_PROMISE, payload),
+      sendAcks: (leaderId, payload) => peers.notice(leaderId, 'control', RPC_ACK, payload),
     },
     follower: { ...DEFAULT_FOLLOWER_SETTINGS, lagTimeMaxMs: 60_000 },
     fail,

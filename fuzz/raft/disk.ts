@@ -1,7 +1,7 @@
 // The disk of a simulated node. Writes are carried out in order; those that arrive during a write form the next one.
 // A crash keeps only a first part of the unfinished writes.
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
-import type { Remembered } from '../../src/raft/acknowledged-store.ts'
+import type { StoredOffsets } from '../../src/raft/acknowledged-store.ts'
 import type { MarkedEpoch } from '../../src/raft/core/history.ts'
 import type { SnapshotId } from '../../src/raft/messages.ts'
 import type { EntryBatch } from '../../src/raft/store.ts'
@@ -21,7 +21,7 @@ type Write =
   | { readonly type: 'vote'; readonly epoch: number; readonly votedFor: number }
   | { readonly type: 'append'; readonly batch: EntryBatch; readonly generation: number }
   | { readonly type: 'truncate'; readonly endOffset: number; readonly generation: number }
-  | { readonly type: 'install'; readonly snapshot: StoredSnapshot; readonly generation: number; readonly remembered: Remembered }
+  | { readonly type: 'install'; readonly snapshot: StoredSnapshot; readonly generation: number; readonly remembered: StoredOffsets }
   /** A snapshot taken by this node. The log then begins at `startOffset`. */
   | { readonly type: 'snapshot'; readonly snapshot: StoredSnapshot; readonly startOffset: number }
 
@@ -30,7 +30,7 @@ export class SimulatedDisk {
   votedFor = -1
   snapshot: StoredSnapshot | undefined
   log = new StoredLog()
-  remembered: Remembered = { acknowledged: [], committed: undefined }
+  remembered: StoredOffsets = { acknowledged: [], committed: undefined }
   /** The setting with which the node starts. */
   acceptsOldCopy = false
   /** The running write stores this too. */
@@ -58,7 +58,7 @@ export class SimulatedDisk {
   }
 
   /** Stores the offsets alone, if no write will take them along. */
-  rememberIfIdle(remember: () => Remembered): void {
+  rememberIfIdle(remember: () => StoredOffsets): void {
     if (!this.isBusy && this.#waiting.length === 0) this.remembered = this.#remembering = remember()
   }
 
@@ -70,7 +70,7 @@ export class SimulatedDisk {
    * Starts the next write. As in the driver, it takes the offsets along that nothing waits for.
    * @returns false if a write is running or nothing is waiting
    */
-  maybeStart(remember: () => Remembered): boolean {
+  maybeStart(remember: () => StoredOffsets): boolean {
     if (this.#running !== undefined || this.#waiting.length === 0) return false
     this.#remembering = remember()
     this.#running = this.#waiting

@@ -1,10 +1,10 @@
 // One simulated node of the quorum: the core, a disk, and the work of a driver between them.
 // It exists until it crashes; the next one starts with the same disk.
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
-import type { Remembered } from '../../src/raft/acknowledged-store.ts'
+import type { StoredOffsets } from '../../src/raft/acknowledged-store.ts'
 import { committedOf, epochsBefore, historyOf } from '../../src/raft/core/history.ts'
 import { createRaft, nextDeadline, type RaftState, step } from '../../src/raft/core/raft.ts'
-import type { FetchAnswer, RaftMessage, SnapshotChunk } from '../../src/raft/messages.ts'
+import type { FetchResponse, RaftMessage, SnapshotChunk } from '../../src/raft/messages.ts'
 import type { RaftEffect, RaftEvent, Voter } from '../../src/raft/types.ts'
 import { encodeVoters, readEpochs, readVoters } from '../../src/raft/voter-entry.ts'
 import { votersAt } from '../../src/raft/voters.ts'
@@ -177,9 +177,9 @@ export class SimulatedNode implements Witness {
       case 'send':
         return void this.#send(effect.message)
       case 'sendBatches':
-        return void this.#sendBatches(effect.answer)
+        return void this.#sendBatches(effect.response)
       case 'sendChunk':
-        if (this.hungUntil <= this.#around.now) this.#around.send(this.#withChunk(effect.answer))
+        if (this.hungUntil <= this.#around.now) this.#around.send(this.#withChunk(effect.response))
         return
       case 'committed':
         return void this.#commit(effect.endOffset)
@@ -205,24 +205,24 @@ export class SimulatedNode implements Witness {
     this.#around.send(message)
   }
 
-  #sendBatches(answer: FetchAnswer): void {
+  #sendBatches(response: FetchResponse): void {
     const { epoch, log } = this.state
     const { generation } = log
     const read = () => {
-      if (this.state.epoch !== epoch || log.generation !== generation || this.log.startOffset > answer.fetchOffset) return
-      this.#around.send({ ...answer, batches: this.log.from(answer.fetchOffset, 1 + this.#random.integer(8)) })
+      if (this.state.epoch !== epoch || log.generation !== generation || this.log.startOffset > response.fetchOffset) return
+      this.#around.send({ ...response, batches: this.log.from(response.fetchOffset, 1 + this.#random.integer(8)) })
     }
     if (this.#around.plan.slowReads && this.#random.chance(0.3)) this.#around.later(this, this.#random.between(0, 40), read)
     else read()
   }
 
-  #withChunk(answer: SnapshotChunk): SnapshotChunk {
+  #withChunk(response: SnapshotChunk): SnapshotChunk {
     const snapshot = this.#snapshot
-    if (snapshot?.endOffset !== answer.snapshot.endOffset || snapshot.epoch !== answer.snapshot.epoch) return answer
+    if (snapshot?.endOffset !== response.snapshot.endOffset || snapshot.epoch !== response.snapshot.epoch) return response
     const bytes = Buffer.alloc(8)
     bytes.writeDoubleLE(snapshot.hash)
     const chunks = [encodeVoters(snapshot.voters, snapshot.epochs), bytes.subarray(0, 4), bytes.subarray(4)]
-    return { ...answer, chunkCount: chunks.length, chunk: chunks[answer.index]! }
+    return { ...response, chunkCount: chunks.length, chunk: chunks[response.index]! }
   }
 
   #install(effect: Extract<RaftEffect, { type: 'installSnapshot' }>): void {
@@ -269,7 +269,7 @@ export class SimulatedNode implements Witness {
       this.#around.later(this, this.#flushTime() + this.writeDelayMs, () => this.#finishFlush())
   }
 
-  #remembered(): Remembered {
+  #remembered(): StoredOffsets {
     return { acknowledged: [...this.state.acknowledged.values()], committed: committedOf(this.state) }
   }
 

@@ -9,7 +9,7 @@ const INVARIANTS = Object.entries<(state: RaftState) => boolean>({
   'only a node that writes its own vote holds its epoch back': s =>
     s.publicEpoch === s.epoch || (s.votedFor === s.nodeId && !voteIsSaved(s)),
   'a saved vote never changes within its epoch': s => s.disk.savedEpoch < s.epoch || [-1, s.votedFor].includes(s.disk.savedVotedFor),
-  'a vote is held back only until it is saved': s => s.disk.heldAnswers.every(({ to }) => to === s.votedFor && !voteIsSaved(s)),
+  'a vote is held back only until it is saved': s => s.disk.heldResponses.every(({ to }) => to === s.votedFor && !voteIsSaved(s)),
 
   'no entry is of a later epoch': s => lastEpochOf(s.log) <= s.epoch,
   'startOffset <= highWatermark <= endOffset': s => s.log.startOffset <= s.highWatermark && s.highWatermark <= s.log.endOffset,
@@ -33,7 +33,7 @@ const INVARIANTS = Object.entries<(state: RaftState) => boolean>({
   'a candidate has voted for itself': s => s.role !== 'candidate' || s.votedFor === s.nodeId,
   'votes count only beside the own saved vote': s => s.election.votes.size === 0 || (s.votedFor === s.nodeId && voteIsSaved(s)),
   'a follower has a deadline, and plans a request': s =>
-    s.role !== 'follower' || Number.isFinite(s.follower.fetchDeadline + s.follower.askAt),
+    s.role !== 'follower' || Number.isFinite(s.follower.fetchDeadline + s.follower.nextRequestAt),
 
   'only the leader names itself': s => (s.role === 'leader') === (s.leaderId === s.nodeId),
   'a leader has its saved vote, and an entry of its epoch': s =>

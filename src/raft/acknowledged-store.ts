@@ -12,11 +12,11 @@ const VERSION = 1
  * Shortest time between two writes of their own, in milliseconds. The next synced write of `meta` must first make such a write durable
  * (`Kv.batch`). If each change of the metadata log were followed by one, all changes would wait for the disk twice.
  */
-const REST_MS = 500
+const PAUSE_MS = 500
 /** After a synced write that took longer than `afterMs`, the rest lasts this many times as long: the next one of a failover comes soon. */
-const SLOW_DISK_REST = { afterMs: 100, times: 4 }
+const SLOW_DISK_PAUSE = { afterMs: 100, times: 4 }
 
-export interface Remembered {
+export interface StoredOffsets {
   readonly acknowledged: readonly Acknowledged[]
   /** Undefined if an older release wrote last. */
   readonly committed: Committed | undefined
@@ -27,14 +27,14 @@ export class AcknowledgedStore {
   readonly meta: Kv
   readonly #meta: Kv
   readonly #clock: Pick<Clock, 'now'>
-  #latest: Remembered
+  #latest: StoredOffsets
   #isWritten = true
   #writing: Promise<void> | undefined
-  #restsUntil = Number.NEGATIVE_INFINITY
+  #pausedUntil = Number.NEGATIVE_INFINITY
   /** On a slow disk the offsets are synced at once, so that the next vote or entry need not wait for that flush. */
   #isDiskSlow = false
 
-  private constructor(meta: Kv, clock: Pick<Clock, 'now'>, read: Remembered) {
+  private constructor(meta: Kv, clock: Pick<Clock, 'now'>, read: StoredOffsets) {
     this.#meta = meta
     this.#clock = clock
     this.#latest = read
@@ -47,9 +47,9 @@ export class AcknowledgedStore {
     }
   }
 
-  static async open(meta: Kv, clock: Pick<Clock, 'now'>): Promise<Remembered & { readonly memory: AcknowledgedStore }> {
+  static async open(meta: Kv, clock: Pick<Clock, 'now'>): Promise<StoredOffsets & { readonly offsetStore: AcknowledgedStore }> {
     const read = decode(await meta.get(KEY))
-    return { memory: new AcknowledgedStore(meta, clock, read), ...read }
+    return { offsetStore: new AcknowledgedStore(meta, clock, read), ...read }
   }
 
   /**
@@ -57,11 +57,11 @@ export class AcknowledgedStore {
    * A later call writes what has changed meanwhile.
    * @param failed  called after a failed write, unless the disk is full
    */
-  save(latest: Remembered, failed: (error: Error) => void): void {
+  save(latest: StoredOffsets, failed: (error: Error) => void): void {
     this.#isWritten &&= isSame(latest, this.#latest)
     this.#latest = latest
-    if (this.#isWritten || this.#writing !== undefined || this.#clock.now() < this.#restsUntil) return
-    this.#restsUntil = this.#clock.now() + REST_MS
+    if (this.#isWritten || this.#writing !== undefined || this.#clock.now() < this.#pausedUntil) return
+    this.#pausedUntil = this.#clock.now() + PAUSE_MS
     this.#writing = (this.#isDiskSlow ? this.#writeSynced([]) : this.#meta.batch([this.#take()], { sync: false })).then(
       () => {
         this.#writing = undefined
@@ -82,8 +82,8 @@ export class AcknowledgedStore {
     await this.#meta.batch(this.#isWritten ? operations : [...operations, this.#take()], { sync: true })
     const now = this.#clock.now()
     const tookMs = now - startedAt
-    this.#isDiskSlow = tookMs > SLOW_DISK_REST.afterMs
-    if (this.#isDiskSlow) this.#restsUntil = Math.max(this.#restsUntil, now + SLOW_DISK_REST.times * tookMs)
+    this.#isDiskSlow = tookMs > SLOW_DISK_PAUSE.afterMs
+    if (this.#isDiskSlow) this.#pausedUntil = Math.max(this.#pausedUntil, now + SLOW_DISK_PAUSE.times * tookMs)
   }
 
   #take(): KvOperation {
@@ -95,7 +95,7 @@ export class AcknowledgedStore {
   }
 }
 
-function isSame(a: Remembered, b: Remembered): boolean {
+function isSame(a: StoredOffsets, b: StoredOffsets): boolean {
   return (
     a.committed?.committedOffset === b.committed?.committedOffset &&
     a.committed?.usedOffset === b.committed?.usedOffset &&
@@ -106,7 +106,7 @@ function isSame(a: Remembered, b: Remembered): boolean {
 }
 
 /** Data that cannot be read counts as empty. */
-function decode(bytes: Buffer | undefined): Remembered {
+function decode(bytes: Buffer | undefined): StoredOffsets {
   const stored = bytes === undefined ? undefined : unpack(bytes, 'what voters acknowledged')
   const [voters, own] = stored?.type === ACKNOWLEDGED && stored.version === VERSION ? stored.fields : []
   const acknowledged = listOf(voters).flatMap(entry => {

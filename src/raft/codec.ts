@@ -30,7 +30,7 @@ const NUMBERS = {
 } as const satisfies Record<RaftMessage['type'], number>
 
 /** The two ends of the connection. */
-export interface Ends {
+export interface ConnectionEnds {
   readonly from: number
   readonly directoryId: string
   readonly to: number
@@ -41,7 +41,7 @@ export function encodeMessage(message: RaftMessage): Buffer {
 }
 
 /** @throws ProtocolError */
-export function decodeMessage(bytes: Uint8Array, ends: Ends): RaftMessage {
+export function decodeMessage(bytes: Uint8Array, ends: ConnectionEnds): RaftMessage {
   try {
     const { type, version, fields } = unpack(bytes, 'raft message', MAX_MESSAGE_BYTES)
     if (version !== VERSION) throw new PackError(`a raft message of version ${version}, this node knows version ${VERSION}`)
@@ -92,7 +92,7 @@ function fieldsOf(m: RaftMessage): Packable[] {
   }
 }
 
-function messageOf(type: number, f: Fields, ends: Ends): RaftMessage {
+function messageOf(type: number, f: Fields, ends: ConnectionEnds): RaftMessage {
   const envelope = { ...ends, epoch: f.count() }
   switch (type) {
     case NUMBERS.preVote:

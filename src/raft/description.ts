@@ -12,9 +12,11 @@ export function describeQuorum(state: RaftState, clock: Clock): QuorumDescriptio
   })
   const voters = state.voters.map(({ nodeId, directoryId }): QuorumReplica => {
     const known = described.find(replica => replica.isVoter && replica.nodeId === nodeId)
-    return without(known ?? { nodeId, directoryId, logEndOffset: -1, lastFetchMs: -1, lastCaughtUpMs: -1 })
+    return toQuorumReplica(known ?? { nodeId, directoryId, logEndOffset: -1, lastFetchMs: -1, lastCaughtUpMs: -1 })
   })
-  const observers = described.filter(replica => !replica.isVoter && !described.some(other => isReplacedBy(replica, other))).map(without)
+  const observers = described
+    .filter(replica => !replica.isVoter && !described.some(other => isReplacedBy(replica, other)))
+    .map(toQuorumReplica)
   const byId = (a: QuorumReplica, b: QuorumReplica) => a.nodeId - b.nodeId
   return { leaderId, epoch, highWatermark, voters: voters.sort(byId), observers: observers.sort(byId) }
 }
@@ -24,6 +26,6 @@ function isReplacedBy(observer: QuorumReplica, { nodeId, lastFetchMs }: QuorumRe
   return nodeId === observer.nodeId && lastFetchMs > observer.lastFetchMs
 }
 
-function without({ nodeId, directoryId, logEndOffset, lastFetchMs, lastCaughtUpMs }: QuorumReplica): QuorumReplica {
+function toQuorumReplica({ nodeId, directoryId, logEndOffset, lastFetchMs, lastCaughtUpMs }: QuorumReplica): QuorumReplica {
   return { nodeId, directoryId, logEndOffset, lastFetchMs, lastCaughtUpMs }
 }

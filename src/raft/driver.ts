@@ -3,7 +3,7 @@
 import { type Env, type Kv, nextTurn, type Timer, type WhenFull } from '../env/env.ts'
 import { KafkaError, NOT_CONTROLLER } from '../protocol/errors.ts'
 import { assert, unreachable } from '../util/assert.ts'
-import { AcknowledgedStore, type Remembered } from './acknowledged-store.ts'
+import { AcknowledgedStore, type StoredOffsets } from './acknowledged-store.ts'
 import { committedOf, epochsBefore, epochsOfSnapshot, isLeadersHistory } from './core/history.ts'
 import { isMajoritySilent, isOftenCutOff, majorityFollowedAt } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
@@ -22,18 +22,18 @@ import { delayOf } from './core/state.ts'
 import { describeQuorum } from './description.ts'
 import { endOf, LogTail, sizeOf } from './log-tail.ts'
 import { MessageCache } from './message-cache.ts'
-import type { FetchAnswer, RaftMessage, SnapshotChunk } from './messages.ts'
+import type { FetchResponse, RaftMessage, SnapshotChunk } from './messages.ts'
 import { type EntryBatch, type LoadedLog, QuorumStore } from './store.ts'
 import type { OtherHistory, RaftEffect, RaftEvent, Role, Voter } from './types.ts'
-import { encodeVoters, isQuorumsOwn, readVoters } from './voter-entry.ts'
+import { encodeVoters, isControlEntry, readVoters } from './voter-entry.ts'
 import { isOnlyVoter, isVoter, votersAt } from './voters.ts'
 import { LogWriter, type Written } from './writer.ts'
 
 /** The method number of raft messages on the internal listener (src/net/rpc/rpc-methods.ts). */
 export const RAFT_NOTICE = 1
 /** Approximate size of one fetch response. */
-const ANSWER_BYTES = 1024 * 1024
-const HANDED_OVER_AT_ONCE = 10_000
+const RESPONSE_BYTES = 1024 * 1024
+const DELIVERED_AT_ONCE = 10_000
 /** A timer of an idle process is less late than this. */
 const LATE_TIMER_MS = 3
 const NOTHING = Buffer.alloc(0)
@@ -93,7 +93,7 @@ export class RaftDriver implements Quorum {
   readonly #state: RaftState
   readonly #tail: LogTail
   readonly #writer: LogWriter
-  readonly #memory: AcknowledgedStore
+  readonly #offsetStore: AcknowledgedStore
   #hasLoggedOldCopy = false
   #loadedSnapshot: QuorumSnapshot | undefined
   #listener: QuorumListener | undefined
@@ -124,21 +124,21 @@ export class RaftDriver implements Quorum {
   #bytesSinceSnapshot = 0
   #savingSnapshot: Promise<void> | undefined
   /** The calls of `confirm` that wait, the oldest first. */
-  readonly #confirming: { readonly askedAt: number; readonly settle: (isConfirmed: boolean) => void }[] = []
+  readonly #confirming: { readonly requestedAt: number; readonly settle: (isConfirmed: boolean) => void }[] = []
   /** Settles `start` of a quorum of one. */
   #elected: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined
 
   /** @throws EnvError ECORRUPT if the data on disk is inconsistent */
   static async open(env: Env, options: RaftDriverOptions): Promise<RaftDriver> {
-    const remembered = await AcknowledgedStore.open(options.meta, env.clock)
-    const { store, log } = await QuorumStore.open(env.disk, { ...options, meta: remembered.memory.meta })
-    return new RaftDriver(env, store, { ...log, ...remembered }, options)
+    const stored = await AcknowledgedStore.open(options.meta, env.clock)
+    const { store, log } = await QuorumStore.open(env.disk, { ...options, meta: stored.offsetStore.meta })
+    return new RaftDriver(env, store, { ...log, ...stored }, options)
   }
 
   private constructor(
     env: Env,
     store: QuorumStore,
-    log: LoadedLog & Remembered & { memory: AcknowledgedStore },
+    log: LoadedLog & StoredOffsets & { offsetStore: AcknowledgedStore },
     options: RaftDriverOptions,
   ) {
     this.nodeId = options.nodeId
@@ -154,7 +154,7 @@ export class RaftDriver implements Quorum {
     const durable = { epoch: vote.epoch, votedFor: vote.votedFor, snapshot, startOffset, startEpoch, batches, ...known }
     const { acceptsOldCopy = false, mark = 0, isBroker = false } = options
     this.#state = createRaft({ nodeId, directoryId, voters, fetchTimeoutMs, electionTimeoutMs, durable, acceptsOldCopy, mark, isBroker })
-    this.#memory = log.memory
+    this.#offsetStore = log.offsetStore
     this.#tail = new LogTail(batches, endOffset)
     this.#knownVoters = this.#state.voters
     if (this.voters.length > 1) this.#tail.keepSome()
@@ -220,7 +220,7 @@ export class RaftDriver implements Quorum {
   }
   /** `meta`. A synced write to this one also stores how much of the log is committed. */
   get meta(): Kv {
-    return this.#memory.meta
+    return this.#offsetStore.meta
   }
   get logEndOffset(): number {
     return this.#state.log.endOffset + this.#proposedCount
@@ -302,7 +302,7 @@ export class RaftDriver implements Quorum {
   confirm(): Promise<boolean> {
     if (!this.isLeader) return Promise.resolve(false)
     return new Promise(settle => {
-      this.#confirming.push({ askedAt: this.#env.clock.now(), settle })
+      this.#confirming.push({ requestedAt: this.#env.clock.now(), settle })
       this.#step({ type: 'probe' })
     })
   }
@@ -315,7 +315,7 @@ export class RaftDriver implements Quorum {
 
   #settleConfirming(): void {
     const waiting = this.#confirming
-    while (waiting.length > 0 && (!this.isLeader || waiting[0]!.askedAt <= majorityFollowedAt(this.#state)))
+    while (waiting.length > 0 && (!this.isLeader || waiting[0]!.requestedAt <= majorityFollowedAt(this.#state)))
       waiting.shift()!.settle(this.isLeader)
   }
 
@@ -367,7 +367,7 @@ export class RaftDriver implements Quorum {
     await this.#writer.stop()
     await this.#savingSnapshot
     if (hasStarted && !this.#isBroken) await this.#store.noteEnd(this.#writer.endOffset)
-    await this.#memory.close()
+    await this.#offsetStore.close()
     await this.#store.close()
     this.#elected?.resolve()
   }
@@ -391,9 +391,9 @@ export class RaftDriver implements Quorum {
       for (let next = this.#events.shift(); next !== undefined && this.#phase === 'running'; next = this.#events.shift()) {
         const effects = step(this.#state, next, this.#env.clock.now(), this.#env.random)
         for (const effect of effects) if (this.#isRunning()) this.#perform(effect)
-        if (this.#isRunning()) this.#tellVoters()
+        if (this.#isRunning()) this.#notifyVoterChange()
       }
-      this.#rememberAcknowledged()
+      this.#storeOffsets()
       this.#settleConfirming()
       if (this.#isRunning()) this.#maybeSnapshot()
     } catch (error) {
@@ -427,13 +427,13 @@ export class RaftDriver implements Quorum {
         this.#send(effect.message)
         break
       case 'sendBatches':
-        this.#sendBatches(effect.answer)
+        this.#sendBatches(effect.response)
         break
       case 'sendChunk':
-        void this.#sendChunk(effect.answer)
+        void this.#sendChunk(effect.response)
         break
       case 'committed':
-        this.#handOver(effect.endOffset)
+        this.#deliverCommitted(effect.endOffset)
         break
       case 'metOtherHistory':
         this.#options.metOtherHistory?.(effect)
@@ -446,10 +446,10 @@ export class RaftDriver implements Quorum {
     }
   }
 
-  #rememberAcknowledged(): void {
+  #storeOffsets(): void {
     const state = this.#state
     if (isOnlyVoter(state) && state.acknowledged.size === 0) return
-    this.#memory.save({ acknowledged: [...state.acknowledged.values()], committed: committedOf(state) }, error => this.#fail(error))
+    this.#offsetStore.save({ acknowledged: [...state.acknowledged.values()], committed: committedOf(state) }, error => this.#fail(error))
     if (this.#state.lostOffset === 0 || this.#hasLoggedOldCopy) return
     this.#hasLoggedOldCopy = true
     this.#env.logger.log('error', 'found an old copy of the metadata log', {
@@ -463,7 +463,7 @@ export class RaftDriver implements Quorum {
     })
   }
 
-  #tellVoters(): void {
+  #notifyVoterChange(): void {
     const { voters } = this.#state
     if (voters === this.#knownVoters) return
     this.#knownVoters = voters
@@ -491,7 +491,7 @@ export class RaftDriver implements Quorum {
     this.#committedOffset = endOffset
     this.#committedEpoch = epoch
     this.#entriesSinceSnapshot = this.#bytesSinceSnapshot = 0
-    const isWithVoters = isQuorumsOwn(chunks[0])
+    const isWithVoters = isControlEntry(chunks[0])
     this.#listener!.snapshotLoaded(isWithVoters ? { endOffset, epoch, chunks: chunks.slice(1) } : snapshot)
   }
 
@@ -504,35 +504,35 @@ export class RaftDriver implements Quorum {
     else this.#options.transport.send(to, bytes)
   }
 
-  #sendBatches(answer: FetchAnswer): void {
-    const batches = this.#tail.from(answer.fetchOffset, ANSWER_BYTES)
-    if (batches !== undefined) this.#send({ ...answer, batches })
-    else this.#readAndSend(answer).catch(error => this.#fail(error as Error))
+  #sendBatches(response: FetchResponse): void {
+    const batches = this.#tail.from(response.fetchOffset, RESPONSE_BYTES)
+    if (batches !== undefined) this.#send({ ...response, batches })
+    else this.#readAndSend(response).catch(error => this.#fail(error as Error))
   }
 
-  async #readAndSend(answer: FetchAnswer): Promise<void> {
+  async #readAndSend(response: FetchResponse): Promise<void> {
     const { epoch, log } = this.#state
     const { generation } = log
-    const batches = await this.#store.readBatches(answer.fetchOffset, { endOffset: this.#tail.startOffset, maxBytes: ANSWER_BYTES })
+    const batches = await this.#store.readBatches(response.fetchOffset, { endOffset: this.#tail.startOffset, maxBytes: RESPONSE_BYTES })
     // A snapshot may have replaced these entries meanwhile. The follower then asks again.
-    const isStale = this.#state.epoch !== epoch || log.generation !== generation || batches[0]?.baseOffset !== answer.fetchOffset
-    if (!isStale && this.#isRunning()) this.#send({ ...answer, batches })
+    const isStale = this.#state.epoch !== epoch || log.generation !== generation || batches[0]?.baseOffset !== response.fetchOffset
+    if (!isStale && this.#isRunning()) this.#send({ ...response, batches })
   }
 
-  async #sendChunk(answer: SnapshotChunk): Promise<void> {
-    const { endOffset, epoch } = answer.snapshot
+  async #sendChunk(response: SnapshotChunk): Promise<void> {
+    const { endOffset, epoch } = response.snapshot
     const isOurs = this.#snapshot?.endOffset === endOffset && this.#snapshot.epoch === epoch
     const chunkCount = isOurs ? this.#snapshot!.chunkCount : 0
     try {
-      const chunk = isOurs ? await this.#store.readChunk(endOffset, answer.index) : undefined
+      const chunk = isOurs ? await this.#store.readChunk(endOffset, response.index) : undefined
       if (!this.#isRunning()) return
-      this.#send(chunk === undefined ? answer : { ...answer, chunk, chunkCount })
+      this.#send(chunk === undefined ? response : { ...response, chunk, chunkCount })
     } catch (error) {
       this.#fail(error as Error)
     }
   }
 
-  #handOver(endOffset: number): void {
+  #deliverCommitted(endOffset: number): void {
     if (endOffset <= this.#committedOffset) return
     let entries: CommittedEntry[] = []
     const batches = this.#tail.between(this.#committedOffset, endOffset)
@@ -542,24 +542,24 @@ export class RaftDriver implements Quorum {
         entries.push({
           offset: batch.baseOffset + nth,
           epoch: batch.epoch,
-          payload: isQuorumsOwn(payload) ? NOTHING : Buffer.from(payload.buffer, payload.byteOffset, payload.length),
+          payload: isControlEntry(payload) ? NOTHING : Buffer.from(payload.buffer, payload.byteOffset, payload.length),
         })
       }
       this.#committedOffset = endOf(batch)
       this.#committedEpoch = batch.epoch
       this.#bytesSinceSnapshot += sizeOf(batch)
-      if (entries.length < HANDED_OVER_AT_ONCE && index < batches.length - 1) continue
+      if (entries.length < DELIVERED_AT_ONCE && index < batches.length - 1) continue
       this.#entriesSinceSnapshot += entries.length
       this.#listener!.committed(entries)
       if (!this.#isRunning()) return
       entries = []
     }
     assert(this.#committedOffset === endOffset, `committed up to ${endOffset}, inside a proposal that ends at ${this.#committedOffset}`)
-    this.#tail.trim(batch => this.#mayGo(batch))
+    this.#tail.trim(batch => this.#canEvict(batch))
   }
 
   /** True if the batch is on disk and committed. It must also be readable from the store, or no longer be needed by the core. */
-  #mayGo(batch: EntryBatch): boolean {
+  #canEvict(batch: EntryBatch): boolean {
     if (endOf(batch) > Math.min(this.#committedOffset, this.#writer.endOffset)) return false
     return batch.baseOffset >= this.#store.startOffset || batch.baseOffset < this.#state.log.startOffset
   }

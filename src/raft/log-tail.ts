@@ -82,9 +82,10 @@ export class LogTail {
   }
 
   /** Removes the oldest batches beyond the size limit, as far as `mayGo` allows it. */
-  trim(mayGo: (batch: EntryBatch) => boolean): void {
+  trim(canEvict: (batch: EntryBatch) => boolean): void {
     let [count, bytes] = [0, this.#bytes]
-    while (bytes > this.#keptBytes && count < this.#batches.length && mayGo(this.#batches[count]!)) bytes -= sizeOf(this.#batches[count++]!)
+    while (bytes > this.#keptBytes && count < this.#batches.length && canEvict(this.#batches[count]!))
+      bytes -= sizeOf(this.#batches[count++]!)
     if (count === 0) return
     this.#batches.splice(0, count)
     this.#bytes = bytes

@@ -1,5 +1,5 @@
 // In a quiet cluster, each fetch request and each response equals the one before. Coding them anew takes a sixth of the event loop's time.
-import { decodeMessage, type Ends, encodeMessage } from './codec.ts'
+import { type ConnectionEnds, decodeMessage, encodeMessage } from './codec.ts'
 import type { RaftMessage } from './messages.ts'
 
 /** A longer message has entries, and so does not come again. */
@@ -24,7 +24,7 @@ export class MessageCache {
   }
 
   /** @throws ProtocolError */
-  decode(bytes: Buffer, ends: Ends): RaftMessage {
+  decode(bytes: Buffer, ends: ConnectionEnds): RaftMessage {
     const last = this.#received.get(ends.from)
     if (last?.message.directoryId === ends.directoryId && last.bytes.equals(bytes)) return last.message
     const message = decodeMessage(bytes, ends)

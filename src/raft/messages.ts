@@ -42,7 +42,7 @@ export interface PreVote extends Envelope, LogAndVoter {
   readonly type: 'preVote'
 }
 
-export interface PreVoteAnswer extends Envelope {
+export interface PreVoteResponse extends Envelope {
   readonly type: 'preVoteAnswer'
   readonly granted: boolean
   /** Leader of `epoch`; -1 if unknown. */
@@ -57,7 +57,7 @@ export interface Vote extends Envelope, LogAndVoter {
 }
 
 /** A granted vote is sent after it is on disk. */
-export interface VoteAnswer extends Envelope {
+export interface VoteResponse extends Envelope {
   readonly type: 'voteAnswer'
   readonly granted: boolean
   readonly leaderId: number
@@ -108,7 +108,7 @@ export interface FetchRefused extends Envelope {
 }
 
 /** Sent only by the leader of `epoch`, to a node that asked in that epoch. */
-export interface FetchAnswer extends Envelope {
+export interface FetchResponse extends Envelope {
   readonly type: 'fetchAnswer'
   /** Repeats the request. The answer is valid only while the follower's log still ends at this offset. */
   readonly fetchOffset: number
@@ -156,14 +156,14 @@ export interface SnapshotChunk extends Envelope {
 
 export type RaftMessage =
   | PreVote
-  | PreVoteAnswer
+  | PreVoteResponse
   | Vote
-  | VoteAnswer
+  | VoteResponse
   | BeginQuorumEpoch
   | EndQuorumEpoch
   | Fetch
   | FlushReport
   | FetchRefused
-  | FetchAnswer
+  | FetchResponse
   | FetchSnapshot
   | SnapshotChunk

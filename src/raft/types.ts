@@ -13,7 +13,7 @@ import type { Lateness } from '../env/lateness.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
 import type { Committed, MarkedEpoch, Split } from './core/history.ts'
 import type { VoterChange } from './core/membership.ts'
-import type { FetchAnswer, RaftMessage, SnapshotChunk, SnapshotId } from './messages.ts'
+import type { FetchResponse, RaftMessage, SnapshotChunk, SnapshotId } from './messages.ts'
 import type { EntryBatch } from './store.ts'
 
 /** A voter is identified by both ids: a blank node with an old node id is not a voter. */
@@ -139,9 +139,9 @@ export type RaftEffect =
    * Send the answer with the batches from `answer.fetchOffset` on: at least one, up to a limit of the driver.
    * If they must be read from disk first, and the log's generation or the node's epoch has changed by then, send nothing.
    */
-  | { readonly type: 'sendBatches'; readonly answer: FetchAnswer }
+  | { readonly type: 'sendBatches'; readonly response: FetchResponse }
   /** Send the answer with that chunk of the snapshot and the number of chunks. If the snapshot no longer exists, send `chunkCount` 0. */
-  | { readonly type: 'sendChunk'; readonly answer: SnapshotChunk }
+  | { readonly type: 'sendChunk'; readonly response: SnapshotChunk }
   /** All entries before this offset are committed (the high watermark, which never goes back). Comes after the append of these entries. */
   | { readonly type: 'committed'; readonly endOffset: number }
   /** Repeated for as long as it holds. With `mustYield`, this node takes no part until the event `historyGivenUp`. */
@@ -161,7 +161,7 @@ export interface ReplicaProgress {
   /** -Infinity if it has not fetched in this epoch. */
   lastFetchAt: number
   /** Time of our last answer to a fetch request, after which it can fetch again; -Infinity if there was none. */
-  releasedAt: number
+  respondedAt: number
   /** Time at which it was last known to follow us: that of the election, or of our last answer after which it fetched again. */
   followedAt: number
   lastCaughtUpAt: number

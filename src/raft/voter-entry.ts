@@ -32,7 +32,7 @@ export function readEpochs(chunk: Uint8Array | undefined): readonly MarkedEpoch[
   return chunk?.[0] === MARK ? unpackEpochs(unpack(chunk.subarray(1), 'voters in the metadata log').fields[1] ?? []) : []
 }
 
-export function isQuorumsOwn(payload: Uint8Array | undefined): boolean {
+export function isControlEntry(payload: Uint8Array | undefined): boolean {
   return payload !== undefined && (payload.length === 0 || payload[0] === MARK)
 }
 

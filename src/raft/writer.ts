@@ -145,10 +145,10 @@ export class LogWriter {
         bytes += sizeOf(queued.batch)
         endOffset = endOf(queued.batch)
       } else {
-        const cut = queued.endOffset
-        append = append.filter(({ baseOffset }) => baseOffset < cut)
+        const truncatedTo = queued.endOffset
+        append = append.filter(({ baseOffset }) => baseOffset < truncatedTo)
         removed.push(...queued.removed)
-        endOffset = cut
+        endOffset = truncatedTo
         generation = queued.generation
       }
     }

@@ -9,10 +9,10 @@ import type { LocalReplica } from './local-replica.ts'
 /** The first high watermark that moves after a rest is written after this time, together with the others that moved by then. */
 const SOON_MS = 20
 /** At most one synced write is made in this time, which is longer by REST_PER_PARTITION_MS for each partition of the last write. */
-const REST_MS = 500
-const REST_PER_PARTITION_MS = 0.2
+const PAUSE_MS = 500
+const PAUSE_PER_PARTITION_MS = 0.2
 /** Votes and metadata wait behind these writes. So if a flush takes `leastMs` or longer, the rest lasts this many flushes. */
-const SLOW_DISK_REST = { leastMs: 300, flushes: 4 }
+const SLOW_DISK_PAUSE = { leastMs: 300, flushes: 4 }
 
 export class HighWatermarks {
   readonly #clock: Clock
@@ -22,7 +22,7 @@ export class HighWatermarks {
   /** Replicas whose high watermark moved since the last write. */
   readonly #moved = new Set<LocalReplica>()
   #timer: Timer | undefined
-  #restsUntil = 0
+  #pausedUntil = 0
 
   constructor(clock: Clock, o: { readonly store: LogStore; readonly intervalMs: number; readonly flushMs: () => number }) {
     this.#clock = clock
@@ -33,7 +33,7 @@ export class HighWatermarks {
 
   moved(replica: LocalReplica): void {
     this.#moved.add(replica)
-    this.#timer ??= this.#clock.setTimer(Math.max(SOON_MS, this.#restsUntil - this.#clock.now()), () => this.#write())
+    this.#timer ??= this.#clock.setTimer(Math.max(SOON_MS, this.#pausedUntil - this.#clock.now()), () => this.#write())
   }
 
   /** To be called when the replica's log is deleted. */
@@ -52,8 +52,8 @@ export class HighWatermarks {
     const moved = [...this.#moved]
     this.#moved.clear()
     const flushMs = this.#flushMs()
-    const restMs = flushMs < SLOW_DISK_REST.leastMs ? REST_MS : SLOW_DISK_REST.flushes * flushMs
-    this.#restsUntil = this.#clock.now() + Math.min(this.#intervalMs, restMs + REST_PER_PARTITION_MS * moved.length)
+    const pauseMs = flushMs < SLOW_DISK_PAUSE.leastMs ? PAUSE_MS : SLOW_DISK_PAUSE.flushes * flushMs
+    this.#pausedUntil = this.#clock.now() + Math.min(this.#intervalMs, pauseMs + PAUSE_PER_PARTITION_MS * moved.length)
     this.#store.rememberHighWatermarks(moved)
   }
 }

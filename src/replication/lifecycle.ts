@@ -115,12 +115,12 @@ export function step(lifecycle: Lifecycle, event: LifecycleEvent): readonly Life
       lifecycle.wanted = event.state
       // A role ends at once, whatever work is under way. A leader that is elected again stays one.
       if (!isInRole(lifecycle)) resign(at)
-      settle(at)
+      reconcile(at)
       break
     case 'registered':
       lifecycle.brokerEpoch = event.brokerEpoch
       // A partition that this broker led before it registered is led only under a later change.
-      if (lifecycle.wanted !== undefined && lifecycle.wanted.leader !== lifecycle.nodeId) settle(at)
+      if (lifecycle.wanted !== undefined && lifecycle.wanted.leader !== lifecycle.nodeId) reconcile(at)
       break
     case 'opened':
       noteOpened(at, event)
@@ -131,7 +131,7 @@ export function step(lifecycle: Lifecycle, event: LifecycleEvent): readonly Life
       // The controller stops counting on a corrupt copy for good, and this may be the only one: it is called corrupt only if damage was
       // found.
       lifecycle.found = { verdict: event.isSound ? 'torn' : 'corrupt', loose: event.isSound && event.loose }
-      goOn(at)
+      afterWork(at)
       break
     case 'prepared':
       takeRole(at)
@@ -139,25 +139,25 @@ export function step(lifecycle: Lifecycle, event: LifecycleEvent): readonly Life
     case 'deleted':
       lifecycle.work = undefined
       if (lifecycle.wanted === undefined) at.effects.push({ type: 'forget' })
-      else goOn(at)
+      else afterWork(at)
       break
     case 'damaged':
       if (lifecycle.log !== 'open') break
       lifecycle.log = 'unusable'
       if (lifecycle.loss === 'none') lifecycle.loss = 'unreported'
       resign(at)
-      if (lifecycle.wanted !== undefined) settle(at)
+      if (lifecycle.wanted !== undefined) reconcile(at)
       break
     case 'lossReported':
       lifecycle.loss = event.isAgreed ? 'none' : 'unreported'
-      if (event.isAgreed && lifecycle.wanted !== undefined) settle(at)
+      if (event.isAgreed && lifecycle.wanted !== undefined) reconcile(at)
       break
     case 'spaceFreed':
-      if (lifecycle.log === 'unusable' && lifecycle.wanted !== undefined) settle(at)
+      if (lifecycle.log === 'unusable' && lifecycle.wanted !== undefined) reconcile(at)
       break
     case 'otherIsBack':
       lifecycle.hasYielded = false
-      if (lifecycle.log === 'unusable' && lifecycle.wanted !== undefined) settle(at)
+      if (lifecycle.log === 'unusable' && lifecycle.wanted !== undefined) reconcile(at)
       break
     case 'closed':
       lifecycle.isClosed = true
@@ -178,21 +178,21 @@ function resign({ lifecycle, effects }: Step): void {
 }
 
 /** Brings the partition to what is wanted now, or as soon as the work under way is done. */
-function settle(at: Step): void {
+function reconcile(at: Step): void {
   const { lifecycle } = at
   lifecycle.isDue = true
   if (lifecycle.work !== undefined || lifecycle.isClosed) return
   lifecycle.isDue = false
   if (lifecycle.wanted === undefined) deleteLog(at)
-  else if (lifecycle.log === 'open') settleRole(at, lifecycle.wanted)
+  else if (lifecycle.log === 'open') reconcileRole(at, lifecycle.wanted)
   else work(at, { type: 'open', isAgain: lifecycle.log === 'unusable' })
 }
 
 /** A piece of work is done. */
-function goOn(at: Step): void {
+function afterWork(at: Step): void {
   const { lifecycle } = at
-  if (lifecycle.isDue) settle(at)
-  else if (lifecycle.wanted !== undefined && !lifecycle.isClosed) settleRole(at, lifecycle.wanted)
+  if (lifecycle.isDue) reconcile(at)
+  else if (lifecycle.wanted !== undefined && !lifecycle.isClosed) reconcileRole(at, lifecycle.wanted)
 }
 
 function work({ lifecycle, effects }: Step, next: LifecycleWork): void {
@@ -217,10 +217,10 @@ function noteOpened(at: Step, { verdict, loose }: Extract<LifecycleEvent, { type
   lifecycle.hasYielded = false
   lifecycle.found = { verdict, loose }
   lifecycle.isCorrupt = verdict === 'corrupt'
-  goOn(at)
+  afterWork(at)
 }
 
-function settleRole(at: Step, wanted: PartitionImage): void {
+function reconcileRole(at: Step, wanted: PartitionImage): void {
   const { lifecycle, effects } = at
   const { nodeId, brokerEpoch, role } = lifecycle
   // Before the registration the controller would not know the sender, and does not count on the copy.
@@ -264,7 +264,7 @@ function takeRole(at: Step): void {
       effects.push({ type: 'follow', ...lifecycle.role })
     }
   }
-  if (lifecycle.isDue) settle(at)
+  if (lifecycle.isDue) reconcile(at)
 }
 
 function lead({ lifecycle, effects }: Step, state: PartitionImage): void {

@@ -91,7 +91,7 @@ export interface FollowerWatch {
   highWatermarkMoved(): void
   logStartMoved(): void
   /** The leadership began or ended. */
-  disturbed(): void
+  roleChanged(): void
   /** The leader has applied another set of replicas. */
   replicasChanged(): void
 }
@@ -232,7 +232,7 @@ export class LocalReplica implements FetchSource {
   }): void {
     const now = this.#world.clock.now()
     if (this.#leader === undefined) this.resign()
-    else this.fetchWaits.disturbed()
+    else this.fetchWaits.completeAll()
     this.#leader = becomeLeader(
       {
         brokerId: o.brokerId,
@@ -265,7 +265,7 @@ export class LocalReplica implements FetchSource {
     this.resign()
     this.#following = following
     this.committed.restart()
-    this.fetchWaits.disturbed()
+    this.fetchWaits.completeAll()
   }
 
   /** Ends the role: the replica neither leads nor follows. */
@@ -273,7 +273,7 @@ export class LocalReplica implements FetchSource {
     if (this.#following !== undefined) {
       this.#following = undefined
       this.#unseen = []
-      this.fetchWaits.disturbed()
+      this.fetchWaits.completeAll()
     }
     if (this.#leader === undefined) return
     this.#highWatermark = this.#leader.highWatermark
@@ -296,12 +296,12 @@ export class LocalReplica implements FetchSource {
     this.ackableWaits.failAll(NOT_LEADER_OR_FOLLOWER)
     this.highWatermarkWaits.failAll(NOT_LEADER_OR_FOLLOWER)
     this.lowWatermarkWaits.failAll(NOT_LEADER_OR_FOLLOWER)
-    this.fetchWaits.disturbed()
+    this.fetchWaits.completeAll()
     this.announceRole()
   }
 
   announceRole(): void {
-    for (const watch of [...this.followerWatches]) watch.disturbed()
+    for (const watch of [...this.followerWatches]) watch.roleChanged()
     if (!this.comparison.isPending) this.#world.roleChanged(this)
   }
 
@@ -351,9 +351,9 @@ export class LocalReplica implements FetchSource {
     if (this.lowWatermarkWaits.size > 0) this.lowWatermarkWaits.reached(this.lowWatermark)
   }
 
-  followerPromised(o: { brokerId: number; brokerEpoch: number; leaderEpoch: number; ackableOffset: number }): void {
+  followerAcked(o: { brokerId: number; brokerEpoch: number; leaderEpoch: number; ackableOffset: number }): void {
     const { leaderEpoch, ackableOffset } = o
-    this.#step({ type: 'followerPromised', follower: o, leaderEpoch, ackableOffset })
+    this.#step({ type: 'followerAcked', follower: o, leaderEpoch, ackableOffset })
   }
 
   /** Looks for lagging followers. Must be called a few times per `lagTimeMaxMs` while this broker leads replicas of other brokers. */
@@ -450,7 +450,8 @@ export class LocalReplica implements FetchSource {
     const result = this.#append(b, { origin: 'coordinator', transactionVersion: o.transactionVersion })
     if (result.ok && this.#verifications.size > 0 && batch.isControl(b, 0)) {
       const [producerId, epoch] = [batch.producerId(b, 0), batch.producerEpoch(b, 0)]
-      for (const asked of this.#verifications) if (asked.producerId === producerId && epoch >= asked.markerEpoch) asked.isOver = true
+      for (const pending of this.#verifications)
+        if (pending.producerId === producerId && epoch >= pending.markerEpoch) pending.isOver = true
     }
     return result
   }
@@ -535,7 +536,7 @@ export class LocalReplica implements FetchSource {
     this.#highWatermark = Math.max(localStartOffset, Math.min(this.#highWatermark, logEndOffset))
     this.#writtenOffset = this.log.writtenOffset
     this.committed.restart()
-    this.fetchWaits.disturbed()
+    this.fetchWaits.completeAll()
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------ progress
@@ -555,7 +556,7 @@ export class LocalReplica implements FetchSource {
       this.#world.followerProgressed(this)
       return
     }
-    if (logEndOffset < this.#leader.logEndOffset) this.#cut(logEndOffset)
+    if (logEndOffset < this.#leader.logEndOffset) this.#droppedUnwritten(logEndOffset)
     if (writtenOffset !== this.#writtenOffset) {
       this.#writtenOffset = writtenOffset
       for (const watch of this.followerWatches) watch.written()
@@ -565,9 +566,9 @@ export class LocalReplica implements FetchSource {
     this.ackableWaits.reached(ackable)
   }
 
-  #cut(endOffset: number): void {
+  #droppedUnwritten(endOffset: number): void {
     this.#world.diskSpace.metFullDisk()
-    this.#step({ type: 'cut', endOffset })
+    this.#step({ type: 'truncated', endOffset })
     this.ackableWaits.failBeyond(endOffset, KAFKA_STORAGE_ERROR)
     this.highWatermarkWaits.failBeyond(endOffset, KAFKA_STORAGE_ERROR)
   }

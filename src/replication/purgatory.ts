@@ -210,8 +210,8 @@ export class FetchWaits {
   }
 
   /** The leader, its epoch or the existence of the partition changed: all parked fetches are answered now. */
-  disturbed(): void {
-    for (const parked of [...this.#parked.keys()]) parked.answer()
+  completeAll(): void {
+    for (const parked of [...this.#parked.keys()]) parked.complete()
   }
 
   get size(): number {
@@ -227,39 +227,39 @@ export class ParkedFetch {
   readonly #watches: readonly FetchWatch[]
   readonly #counted: number[] = []
   readonly #minBytes: number
-  readonly #answer: () => void
+  readonly #respond: () => void
   #bytes = 0
   #timer: Timer | undefined
-  #answered = false
+  #isCompleted = false
 
-  constructor(o: { watches: readonly FetchWatch[]; minBytes: number; answer: () => void }) {
+  constructor(o: { watches: readonly FetchWatch[]; minBytes: number; respond: () => void }) {
     this.#watches = o.watches
     this.#minBytes = o.minBytes
-    this.#answer = o.answer
+    this.#respond = o.respond
   }
 
   /** Answers at once if enough bytes became visible while the request was still reading. */
   park(clock: Clock, maxWaitMs: number): void {
     for (let i = 0; i < this.#watches.length; i++) this.#count(i)
     if (this.#bytes >= this.#minBytes) {
-      this.answer()
+      this.complete()
       return
     }
     for (let i = 0; i < this.#watches.length; i++) this.#watches[i]!.source.fetchWaits.add(this, i)
-    this.#timer = clock.setTimer(maxWaitMs, () => this.answer())
+    this.#timer = clock.setTimer(maxWaitMs, () => this.complete())
   }
 
   progressed(watch: number): void {
     this.#count(watch)
-    if (this.#bytes >= this.#minBytes) this.answer()
+    if (this.#bytes >= this.#minBytes) this.complete()
   }
 
-  answer(): void {
-    if (this.#answered) return
-    this.#answered = true
+  complete(): void {
+    if (this.#isCompleted) return
+    this.#isCompleted = true
     this.#timer?.cancel()
     for (const watch of this.#watches) watch.source.fetchWaits.remove(this)
-    this.#answer()
+    this.#respond()
   }
 
   #count(i: number): void {

@@ -22,10 +22,10 @@ import {
 import { KAFKA_STORAGE_ERROR, NONE, NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION } from '../protocol/errors.ts'
 import type { Uuid } from '../util/uuid.ts'
 import type { AppendTimes } from './append-times.ts'
+import { decodeAcks } from './follower/acks.ts'
 import { FollowedLeaders } from './follower/followed-leaders.ts'
-import { decodePromises } from './follower/promises.ts'
 import { HighWatermarks } from './high-watermarks.ts'
-import { type FollowerAnswer, FollowerFetches } from './leader/follower-fetches.ts'
+import { FollowerFetches, type FollowerResponse } from './leader/follower-fetches.ts'
 import { IsrProposals } from './leader/isr-proposals.ts'
 import { type BrokerState, nextLagLimitMs } from './leader/leader.ts'
 import { type SearchReason, searchReasonOf } from './leader/longest-log.ts'
@@ -67,7 +67,7 @@ export interface ReplicasOptions {
    * leader.
    * @returns true when that change is applied here; false: it never will be
    */
-  readonly ruin: (copy: Omit<RuinedReplica, 'brokerId'>) => Promise<boolean>
+  readonly reportLoss: (replica: Omit<RuinedReplica, 'brokerId'>) => Promise<boolean>
   /** Asks the controller to let another replica lead. @returns false if none can */
   readonly yieldLeadership: (leader: Omit<ClosedLeader, 'brokerId'>) => Promise<boolean>
   /** This broker's leadership of the replica began (`leader` is set) or ended. */
@@ -90,7 +90,7 @@ const DELETED_AT_ONCE = 32
 const LOG_SLICES = { tasksPerSlice: 50, maxPauseMs: 100 }
 /** For new roles, for which clients wait. A slice takes about 40 ms. Each one costs a round of fetches and a flush. */
 const ROLE_SLICES = { tasksPerSlice: 1000, maxPauseMs: 0 }
-const FULL_DISK_REST_MS = 1000
+const FULL_DISK_BACK_OFF_MS = 1000
 /** How often lagging followers are looked for within `lagTimeMaxMs`. */
 const TICKS_PER_LAG = 3
 /** A tick comes early if writes wait for a follower whose time runs out, but at most this many times in an interval. */
@@ -267,15 +267,15 @@ export class Replicas {
   // -------------------------------------------------------------------------------------------------------------------------- replication
 
   /** Answers a fetch of a follower (method 4). @throws ProtocolError the sender is no follower of this broker */
-  answerFollower(payload: Buffer, peer: FollowerPeer): Promise<FollowerAnswer> {
-    return this.#followers.answer(payload, peer)
+  handleFollowerFetch(payload: Buffer, peer: FollowerPeer): Promise<FollowerResponse> {
+    return this.#followers.handle(payload, peer)
   }
 
   /** Takes the promises of a follower (method 5). @throws ProtocolError they cannot be read */
-  promised(payload: Buffer, { nodeId: brokerId }: Pick<FollowerPeer, 'nodeId'>): void {
-    const { brokerEpoch, promises } = decodePromises(payload)
-    for (const { topicId, partition, leaderEpoch, ackableOffset } of promises) {
-      this.replicaOf(topicId, partition)?.followerPromised({ brokerId, brokerEpoch, leaderEpoch, ackableOffset })
+  handleAcks(payload: Buffer, { nodeId: brokerId }: Pick<FollowerPeer, 'nodeId'>): void {
+    const { brokerEpoch, acks } = decodeAcks(payload)
+    for (const { topicId, partition, leaderEpoch, ackableOffset } of acks) {
+      this.replicaOf(topicId, partition)?.followerAcked({ brokerId, brokerEpoch, leaderEpoch, ackableOffset })
     }
   }
 
@@ -349,7 +349,7 @@ export class Replicas {
   #registered(brokerEpoch: number): void {
     if (this.#brokerEpoch === brokerEpoch) return
     this.#brokerEpoch = brokerEpoch
-    for (const slot of this.#allSlots()) this.#tell(slot, { type: 'registered', brokerEpoch })
+    for (const slot of this.#allSlots()) this.#step(slot, { type: 'registered', brokerEpoch })
   }
 
   #brokerChanged(brokerId: number): void {
@@ -357,7 +357,7 @@ export class Replicas {
       if (replica?.leader !== undefined) replica.brokerChanged(this.#brokerState(brokerId, lifecycle.wanted))
     if (!this.#brokerState(brokerId).isLive) return
     this.#leaders.isBack(brokerId)
-    for (const slot of this.#allSlots()) this.#tell(slot, { type: 'otherIsBack' })
+    for (const slot of this.#allSlots()) this.#step(slot, { type: 'otherIsBack' })
   }
 
   /** Looks for lagging followers as long as this broker leads replicas of other brokers. */
@@ -414,18 +414,18 @@ export class Replicas {
   /** The disk has space again: logs that met its end take records again. */
   resume(): void {
     for (const { log } of this.all()) log.resume()
-    for (const slot of this.#allSlots()) this.#tell(slot, { type: 'spaceFreed' })
+    for (const slot of this.#allSlots()) this.#step(slot, { type: 'spaceFreed' })
   }
 
   /** Answers all parked fetches of clients now, because the node closes. Followers go on fetching: accepted records still wait for them. */
   releaseFetches(): void {
-    for (const replica of this.all()) replica.fetchWaits.disturbed()
+    for (const replica of this.all()) replica.fetchWaits.completeAll()
   }
 
   /** Ends all leaderships. The logs belong to the store, which must be closed after this. */
   async close(): Promise<void> {
     this.#closed = true
-    for (const slot of this.#allSlots()) this.#tell(slot, { type: 'closed' })
+    for (const slot of this.#allSlots()) this.#step(slot, { type: 'closed' })
     this.#tick?.cancel()
     this.#leaseWatch?.cancel()
     this.#followers.close()
@@ -463,10 +463,10 @@ export class Replicas {
   }
 
   #want(slot: Slot, state: PartitionImage | undefined): void {
-    this.#tell(slot, { type: 'wanted', state })
+    this.#step(slot, { type: 'wanted', state })
   }
 
-  #tell(slot: Slot, event: LifecycleEvent): void {
+  #step(slot: Slot, event: LifecycleEvent): void {
     const work = this.#perform(slot, event)
     if (work !== undefined) slot.settling = this.#work(slot, work)
   }
@@ -570,7 +570,7 @@ export class Replicas {
       const follows = state.leader !== this.#options.nodeId
       while (!(await hasSpace(log.acceptDamage({ follows })))) {
         if (this.#closed) return { type: 'prepared' }
-        await sleep(this.#env.clock, FULL_DISK_REST_MS)
+        await sleep(this.#env.clock, FULL_DISK_BACK_OFF_MS)
       }
       slot.replica!.truncated()
       this.#env.logger.log('warn', 'accepted what is left of a corrupt log', { topic, partition, logEndOffset: log.logEndOffset })
@@ -596,14 +596,16 @@ export class Replicas {
 
   #reportLoss(slot: Slot, brokerEpoch: number): void {
     const { topicId, partition } = slot
-    void this.#options.ruin({ brokerEpoch, topicId, partition }).then(isAgreed => this.#tell(slot, { type: 'lossReported', isAgreed }))
+    void this.#options
+      .reportLoss({ brokerEpoch, topicId, partition })
+      .then(isAgreed => this.#step(slot, { type: 'lossReported', isAgreed }))
   }
 
   /** The log is opened again, which sets the damage aside. */
   #damaged(slot: Slot, log: PartitionLog): void {
     if (slot.replica?.log !== log || slot.lifecycle.log !== 'open' || this.#closed) return
     this.#env.logger.log('error', 'stopped leading: the log is damaged', { topic: slot.topic, partition: slot.partition })
-    this.#tell(slot, { type: 'damaged' })
+    this.#step(slot, { type: 'damaged' })
   }
 
   /** If this broker was already the leader, waiting produce requests stay parked and are acknowledged under the new epoch. */

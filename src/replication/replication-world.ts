@@ -41,7 +41,7 @@ export interface IsrRequest {
 }
 
 /** An error says that a change was not made. NONE says nothing: a change that was made arrives with the metadata log. */
-export interface IsrAnswer {
+export interface IsrResponse {
   readonly errorCode: number
   readonly topics: readonly {
     readonly topicId: Uuid
@@ -59,7 +59,7 @@ export interface ReplicationWorld {
   /** Whether the last process of that broker was demoted, or the present one. Missing: false. */
   wasDemoted?(brokerId: number): boolean
   /** Sends proposals to the active controller. Rejects with any error if the outcome is unknown; the request is then repeated. */
-  alterPartition(request: IsrRequest): Promise<IsrAnswer>
+  alterPartition(request: IsrRequest): Promise<IsrResponse>
   /**
    * Tells the active controller that the leader of that epoch lacks acknowledged records that this broker has.
    * @returns whether another copy leads next; false: no other copy counts, and the leader stays. Rejects with any error if the outcome is
@@ -81,10 +81,10 @@ export interface ReplicationWorld {
    */
   localStartOf?(
     leaderId: number,
-    question: PartitionId & { readonly leaderEpoch: number; readonly isEmpty: boolean },
+    request: PartitionId & { readonly leaderEpoch: number; readonly isEmpty: boolean },
   ): Promise<LocalStart | undefined>
   /** Method 5 (promise), control lane. The message may be lost; the caller repeats it. */
-  sendPromise(leaderId: number, payload: readonly Uint8Array[]): void
+  sendAcks(leaderId: number, payload: readonly Uint8Array[]): void
 }
 
 /** A broker at the other end of an internal connection (an RpcSender is one). */
@@ -113,7 +113,7 @@ export const ALONE: Omit<ReplicationWorld, 'image'> = {
   leaseUntil: () => Number.POSITIVE_INFINITY,
   alterPartition: () => Promise.reject(new Error('this broker is alone')),
   fetchFrom: () => Promise.reject(new Error('this broker is alone')),
-  sendPromise: () => {},
+  sendAcks: () => {},
   reportOldLeader: () => Promise.reject(new Error('this broker is alone')),
 }
 

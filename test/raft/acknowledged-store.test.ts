@@ -19,13 +19,13 @@ test('a hundred changes cause one write, and a second one half a second later', 
     close: () => meta.close(),
   }
   let now = 1000
-  const { memory, acknowledged } = await AcknowledgedStore.open(counted, { now: () => now })
+  const { offsetStore, acknowledged } = await AcknowledgedStore.open(counted, { now: () => now })
   expect(acknowledged).toEqual([])
   const all = new Map<string, Acknowledged>()
   const save = async (offset: number) => {
     all.set('1/d', { nodeId: 1, directoryId: 'd', offset })
-    memory.save({ acknowledged: [...all.values()], committed: undefined }, error => expect.unreachable(error.message))
-    await memory.close()
+    offsetStore.save({ acknowledged: [...all.values()], committed: undefined }, error => expect.unreachable(error.message))
+    await offsetStore.close()
   }
   const stored = async () => (await AcknowledgedStore.open(meta, { now: () => now })).acknowledged
 
@@ -40,11 +40,11 @@ test('a hundred changes cause one write, and a second one half a second later', 
 
 test('offsets that wait for their write travel with the next synced one', async () => {
   const [meta, clock] = [await memoryEnv().kv.open('meta'), { now: () => 0 }]
-  const { memory } = await AcknowledgedStore.open(meta, clock)
+  const { offsetStore } = await AcknowledgedStore.open(meta, clock)
   for (const committedOffset of [1, 2])
-    memory.save({ acknowledged: [], committed: { committedOffset, epoch: 3, usedOffset: 1, yieldedEpoch: 2 } }, error =>
+    offsetStore.save({ acknowledged: [], committed: { committedOffset, epoch: 3, usedOffset: 1, yieldedEpoch: 2 } }, error =>
       expect.unreachable(error.message),
     )
-  await memory.meta.batch([], { sync: true })
+  await offsetStore.meta.batch([], { sync: true })
   expect((await AcknowledgedStore.open(meta, clock)).committed).toEqual({ committedOffset: 2, epoch: 3, usedOffset: 1, yieldedEpoch: 2 })
 })

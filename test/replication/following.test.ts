@@ -4,7 +4,7 @@ import { NONE } from '../../src/protocol/errors.ts'
 import { inLab, TOPIC_ID } from './lab.ts'
 
 describe('a leader and its followers', () => {
-  test('acknowledge records that every member of the in-sync set has flushed', () =>
+  test('acknowledge records that every member of the ISR has flushed', () =>
     inLab({ minInsyncReplicas: 2 }, async lab => {
       await lab.createTopic([[1, 2, 3]])
       const leader = lab.replica(1)
@@ -47,19 +47,19 @@ describe('a leader and its followers', () => {
     inLab({}, async lab => {
       await lab.createTopic(Array.from({ length: 20 }, () => [1, 2, 3]))
       await sleep(lab.clock, 2000)
-      const { fetches, promises } = lab
+      const { fetches, acks } = lab
       await sleep(lab.clock, 10_000)
       expect(lab.fetches - fetches).toBeLessThanOrEqual(2 * 21)
-      expect(lab.promises - promises).toBe(0)
+      expect(lab.acks - acks).toBe(0)
     }))
 
-  test('append no record twice when a request is sent before the last one is answered', () =>
+  test('append no record twice when a request is sent before the last one is completed', () =>
     inLab({}, async lab => {
       await lab.createTopic([[1, 2]])
       const leader = lab.replica(1)
       for (let partition = 1; partition <= 40; partition++) {
         lab.append(leader, `a${partition}`)
-        // The follower asks for a new partition at once, while the answer with that record is on its way.
+        // The follower asks for a new partition at once, while the response with that record is on its way.
         lab.commit({
           type: 'partitionCreated',
           topicId: TOPIC_ID,

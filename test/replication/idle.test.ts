@@ -1,5 +1,5 @@
 // Idle partitions beside busy ones, whose records are read from disk, while leaders change and brokers restart. Every replica must join the
-// in-sync set again without a new record.
+// ISR again without a new record.
 import { expect, test } from 'vitest'
 import { sleep } from '../../src/env/env.ts'
 import { NONE } from '../../src/protocol/errors.ts'
@@ -61,11 +61,11 @@ async function tell(lab: ReplicationLab): Promise<void> {
   }
   const partitions = Array.from({ length: PARTITIONS }, (_, partition) => partition)
   await lab.until(() => partitions.every(partition => lab.state(partition).isr.length === IDS.length))
-  // A replica may be in the in-sync set from before, and have promised nothing in the present leader epoch.
+  // A replica may be in the ISR from before, and have acknowledged nothing in the present leader epoch.
   const silent = () =>
     partitions.filter(partition => {
       const { leader } = lab.replica(lab.state(partition).leader, partition)
-      const hasAll = ({ promisedOffset, fetchOffset }: Follower) => Math.min(promisedOffset, fetchOffset) >= leader!.logEndOffset
+      const hasAll = ({ acknowledgedOffset, fetchOffset }: Follower) => Math.min(acknowledgedOffset, fetchOffset) >= leader!.logEndOffset
       return leader === undefined || ![...leader.followers.values()].every(hasAll)
     })
   await lab.until(() => silent().length === 0).catch(() => {})
@@ -74,7 +74,7 @@ async function tell(lab: ReplicationLab): Promise<void> {
 
 /**
  * With these seeds a partition was followed again before its leader had forgotten it. The leader sent no change, so the follower never
- * promised.
+ * acknowledged.
  */
 const FOUND = [164]
 
@@ -84,7 +84,7 @@ test.each([...Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i), ...FOUND]
     const lab = new ReplicationLab(seed, {
       minInsyncReplicas: 2,
       config: { segmentBytes: 3000 },
-      // Smaller than the records to catch up with, so that some partitions must wait for the next answer.
+      // Smaller than the records to catch up with, so that some partitions must wait for the next response.
       follower: { fetchResponseMaxBytes: 1500 },
     })
     await lab.run(() => tell(lab))

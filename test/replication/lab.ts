@@ -13,8 +13,8 @@ import { Replicas } from '../../src/replication/replicas.ts'
 import {
   DEFAULT_FOLLOWER_SETTINGS,
   type FollowerSettings,
-  type IsrAnswer,
   type IsrRequest,
+  type IsrResponse,
 } from '../../src/replication/replication-world.ts'
 import { BufferPool } from '../../src/util/buffer-pool.ts'
 import { batchOf, recordsOf } from '../log/lab.ts'
@@ -74,14 +74,14 @@ export class LabBroker {
       store: this.store,
       settingsOf: () => ({ log: config, minInsyncReplicas: this.#lab.o.minInsyncReplicas ?? 1 }),
       diskSpace: { refusal: undefined, appended: () => {}, metFullDisk: () => {} },
-      ruin: () => this.#lab.ruined(this.id),
+      reportLoss: () => this.#lab.ruined(this.id),
       yieldLeadership: async () => false,
       world: {
         image: () => this.image,
         leaseUntil: () => this.leaseUntil,
         alterPartition: request => this.#lab.alterPartition(this.id, request),
         fetchFrom: async (leaderId, payload) => this.#pooled(await this.#lab.fetch(this, leaderId, payload)),
-        sendPromise: (leaderId, payload) => this.#lab.promise(this, leaderId, payload),
+        sendAcks: (leaderId, payload) => this.#lab.sendAck(this, leaderId, payload),
         reportOldLeader: report => this.#lab.reported(report),
       },
       follower: { ...DEFAULT_FOLLOWER_SETTINGS, ...this.#lab.o.follower },
@@ -91,7 +91,7 @@ export class LabBroker {
     await this.replicas.openAll(this.image)
   }
 
-  /** Returns the answer as the network does: in memory that is overwritten when it is released. */
+  /** Returns the response as the network does: in memory that is overwritten when it is released. */
   #pooled(answer: Buffer) {
     const bufferRef = this.#frames.take(answer.length)
     const payload = bufferRef?.bytes.subarray(0, answer.length) ?? answer
@@ -139,17 +139,17 @@ export class ReplicationLab {
   readonly cut = new Set<string>()
   /** Brokers that get no changes of the metadata log for now. */
   readonly deaf = new Set<number>()
-  /** Brokers whose promises are lost for now. */
+  /** Brokers whose acks are lost for now. */
   readonly mute = new Set<number>()
   readonly isrRequests: IsrRequest[] = []
   /** Replaces the controller's decision on a proposal. */
-  controllerSays: ((request: IsrRequest) => Promise<IsrAnswer> | undefined) | undefined
+  controllerSays: ((request: IsrRequest) => Promise<IsrResponse> | undefined) | undefined
   /** A broker reports that its copy lost records. Settles when the controller has agreed to that. */
   ruined: (id: number) => Promise<boolean> = async () => true
   /** Leaders that followers reported because they have an old copy. */
   readonly reports: number[] = []
   fetches = 0
-  promises = 0
+  acks = 0
   #incarnations = 0
   readonly #links
 
@@ -281,7 +281,7 @@ export class ReplicationLab {
 
   // ------------------------------------------------------------------------------------------------------------------------------ messages
 
-  async alterPartition(from: number, request: IsrRequest): Promise<IsrAnswer> {
+  async alterPartition(from: number, request: IsrRequest): Promise<IsrResponse> {
     this.isrRequests.push(request)
     const said = this.controllerSays?.(request)
     await sleep(this.clock, 1)
@@ -319,7 +319,7 @@ export class ReplicationLab {
     await this.#travel(from.id, to)
     const target = this.#reach(from.id, to)
     const died = new Promise<never>((_, reject) => target.onDeath.push(() => reject(new Error(`broker ${to} died`))))
-    const answered = target.replicas.answerFollower(Buffer.concat(payload), from.peer())
+    const answered = target.replicas.handleFollowerFetch(Buffer.concat(payload), from.peer())
     const { chunks, sent } = await Promise.race([answered, died])
     const bytes = Buffer.concat(chunks)
     sent()
@@ -328,12 +328,12 @@ export class ReplicationLab {
     return bytes
   }
 
-  promise(from: LabBroker, to: number, payload: readonly Uint8Array[]): void {
-    this.promises++
+  sendAck(from: LabBroker, to: number, payload: readonly Uint8Array[]): void {
+    this.acks++
     if (this.mute.has(from.id)) return
     const bytes = Buffer.concat(payload)
     this.#travel(from.id, to)
-      .then(() => this.#reach(from.id, to).replicas.promised(bytes, { nodeId: from.id }))
+      .then(() => this.#reach(from.id, to).replicas.handleAcks(bytes, { nodeId: from.id }))
       .catch(() => {})
   }
 

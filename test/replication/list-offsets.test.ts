@@ -30,7 +30,7 @@ async function search({ image, replicas: real }: LabBroker, meanwhile = () => {}
   return [errorCode, offset]
 }
 
-test('a new leader does not answer that there is no record while its high watermark is behind the acknowledged records', () =>
+test('a new leader does not respond that there is no record while its high watermark is behind the acknowledged records', () =>
   inLab({ brokers: 2, minInsyncReplicas: 1 }, async lab => {
     await lab.createTopic([[1, 2]])
     const old = lab.replica(1)

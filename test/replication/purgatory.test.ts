@@ -44,14 +44,14 @@ function parked(o: { sources: Source[]; minBytes: number; readBytes?: number; ma
       maxBytes: o.maxBytes ?? 1000,
     })),
     minBytes: o.minBytes,
-    answer: () => answers.push(time.clock.now()),
+    respond: () => answers.push(time.clock.now()),
   })
   fetch.park(time.clock, o.maxWaitMs ?? 500)
   return { ...time, fetch, answers }
 }
 
 describe('a parked fetch', () => {
-  test('is answered when the bytes of all its partitions reach minBytes', () => {
+  test('is completed when the bytes of all its partitions reach minBytes', () => {
     const [a, b] = [new Source(), new Source()]
     const { answers } = parked({ sources: [a, b], minBytes: 100 })
     a.grow(60)
@@ -83,7 +83,7 @@ describe('a parked fetch', () => {
     const fetch = new ParkedFetch({
       watches: [{ source: a, visibleBytesAtRead: 0, readBytes: 0, maxBytes: 1000 }],
       minBytes: 1,
-      answer: () => answered++,
+      respond: () => answered++,
     })
     a.visibleBytes = 10
     fetch.park(time.clock, 500)
@@ -92,7 +92,7 @@ describe('a parked fetch', () => {
     expect(time.timers.size).toBe(0)
   })
 
-  test('is answered at its deadline, not before', () => {
+  test('is completed at its deadline, not before', () => {
     const a = new Source()
     const { advance, answers } = parked({ sources: [a], minBytes: 1, maxWaitMs: 500 })
     advance(499)
@@ -101,21 +101,21 @@ describe('a parked fetch', () => {
     expect(answers).toEqual([500])
   })
 
-  test('is answered once, and leaves neither a timer nor a watch behind', () => {
+  test('is completed once, and leaves neither a timer nor a watch behind', () => {
     const [a, b] = [new Source(), new Source()]
     const { advance, answers, timers } = parked({ sources: [a, b], minBytes: 1 })
     a.grow(10)
     b.grow(10)
-    b.fetchWaits.disturbed()
+    b.fetchWaits.completeAll()
     advance(1000)
     expect(answers).toHaveLength(1)
     expect([a.fetchWaits.size, b.fetchWaits.size, timers.size]).toEqual([0, 0, 0])
   })
 
-  test('is answered when the leader of one of its partitions changes', () => {
+  test('is completed when the leader of one of its partitions changes', () => {
     const [a, b] = [new Source(), new Source()]
     const { answers } = parked({ sources: [a, b], minBytes: 1 })
-    b.fetchWaits.disturbed()
+    b.fetchWaits.completeAll()
     expect(answers).toHaveLength(1)
   })
 })

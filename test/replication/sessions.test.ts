@@ -10,7 +10,7 @@ import {
   STALE_BROKER_EPOCH,
 } from '../../src/protocol/errors.ts'
 import { Writer } from '../../src/protocol/writer.ts'
-import { encodePromises } from '../../src/replication/follower/promises.ts'
+import { encodeAcks } from '../../src/replication/follower/acks.ts'
 import { FOLLOWER_FETCH_VERSION } from '../../src/replication/replication-world.ts'
 import { inLab, type ReplicationLab, TOPIC_ID } from './lab.ts'
 
@@ -60,7 +60,7 @@ async function ask(
     w,
   )
   const peer = { nodeId: 2, onClose: () => () => {} }
-  const { chunks, sent } = await lab.broker(1).replicas.answerFollower(Buffer.concat(w.done()), peer)
+  const { chunks, sent } = await lab.broker(1).replicas.handleFollowerFetch(Buffer.concat(w.done()), peer)
   const bytes = Buffer.concat(chunks)
   sent()
   const { errorCode, sessionId, responses } = Fetch.res(FOLLOWER_FETCH_VERSION).decode(bytes, 0, bytes.length)
@@ -106,7 +106,7 @@ describe('a session of a follower', () => {
       await expect(ask(lab, { position: { offset: 0 }, replicaId: 3 })).rejects.toThrow('fetches as replica 3')
     }))
 
-  test('answers its waiting fetch when the next one arrives', () =>
+  test('completes its waiting fetch when the next one arrives', () =>
     leading(async lab => {
       const { sessionId } = await ask(lab, { position: { offset: 0 } })
       const waiting = ask(lab, { sessionId, sessionEpoch: 1, position: { offset: 1 }, maxWaitMs: 60_000 })
@@ -118,7 +118,7 @@ describe('a session of a follower', () => {
     }))
 })
 
-describe('an answer that waits for the disk', () => {
+describe('a response that waits for the disk', () => {
   test('leaves out partitions that a later fetch names, since the follower would ignore them and their changes would be lost', () =>
     leading(async lab => {
       await lab.elect(1, {}, 1)
@@ -168,20 +168,20 @@ describe('a fetch of a follower', () => {
       expect(lab.replica(1).leader!.followers.get(2)!.fetchOffset).toBe(-1)
     }))
 
-  test('reads written records that are not flushed; only promises move the high watermark', () =>
+  test('reads written records that are not flushed; only acks move the high watermark', () =>
     leading(async lab => {
       await ask(lab, { position: { offset: 1 } })
       const leader = lab.replica(1)
       expect(leader.leader!.highWatermark).toBe(0)
       const brokerEpoch = lab.image.brokers.get(2)!.brokerEpoch
-      const promise = (ackableOffset: number, epoch = brokerEpoch) =>
+      const sendAck = (ackableOffset: number, epoch = brokerEpoch) =>
         lab
           .broker(1)
-          .replicas.promised(encodePromises(epoch, [{ topicId: TOPIC_ID, partition: 0, leaderEpoch: 0, ackableOffset }]), { nodeId: 2 })
-      promise(1, brokerEpoch - 1)
+          .replicas.handleAcks(encodeAcks(epoch, [{ topicId: TOPIC_ID, partition: 0, leaderEpoch: 0, ackableOffset }]), { nodeId: 2 })
+      sendAck(1, brokerEpoch - 1)
       expect(leader.leader!.highWatermark).toBe(0)
-      promise(7)
+      sendAck(7)
       expect(leader.leader!.highWatermark).toBe(1)
-      expect(() => lab.broker(1).replicas.promised(Buffer.from('junk'), { nodeId: 2 })).toThrow()
+      expect(() => lab.broker(1).replicas.handleAcks(Buffer.from('junk'), { nodeId: 2 })).toThrow()
     }))
 })

@@ -84,8 +84,8 @@ function woken({ env }: Broker, { watches, minBytes, maxWaitMs, events = [] }: P
       for (const stop of stops) stop()
       resolve()
     }
-    const waiting = new ParkedFetch({ watches, minBytes, answer: respond })
-    const wake = () => waiting.answer()
+    const waiting = new ParkedFetch({ watches, minBytes, respond })
+    const wake = () => waiting.complete()
     const stops = [connection.onClose(wake), ...events.map(event => event.wait(wake))]
     waiting.park(env.clock, maxWaitMs)
   })

@@ -8,7 +8,7 @@ export const RPC_CONTROLLER = 2
 /** Request, on the data lane: a follower's Fetch in Kafka's own encoding. */
 export const RPC_FETCH = 4
 /** Notice: the offset up to which a follower has flushed. */
-export const RPC_PROMISE = 5
+export const RPC_ACK = 5
 /** Request: a node's identity, cluster, voters and addresses, for a node that looks for its cluster (src/node/membership/formation.ts). */
 export const RPC_CLUSTER_INFO = 7
 /** Request: the gossip address of a node. The request contains that of the sender (src/node/membership/gossiping.ts). */

@@ -42,7 +42,7 @@ import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import type { MetadataPublisher } from '../../metadata/image/publisher.ts'
 import type { BrokerListener } from '../../metadata/image/records.ts'
 import { type ListenerAddress, Server, type UnsentBytes } from '../../net/kafka/server.ts'
-import { RPC_FETCH, RPC_PROMISE } from '../../net/rpc/rpc-methods.ts'
+import { RPC_ACK, RPC_FETCH } from '../../net/rpc/rpc-methods.ts'
 import { KafkaError, NONE } from '../../protocol/errors.ts'
 import { Replicas } from '../../replication/replicas.ts'
 import { fullHost } from '../../util/address.ts'
@@ -217,7 +217,7 @@ function openReplicas(env: Env, o: BrokerRoleOptions, storage: Storage): Replica
     },
     diskSpace,
     budget: grants,
-    ruin: copy => reportRuined(env, o, copy),
+    reportLoss: copy => reportRuined(env, o, copy),
     yieldLeadership: leader => yieldLeadership(env, o, leader),
     roleChanged: replica => runtimes.forEach(runtime => void runtime.roleChanged(replica)),
     leaseEnded: replica => runtimes.forEach(runtime => void runtime.leaseEnded(replica)),
@@ -330,8 +330,8 @@ async function recover(env: Env, o: BrokerRoleOptions, { replicas }: Serving): P
   const memory = others === undefined ? undefined : await DirectoryMemory.open(o.meta, incarnationId)
   const found = await replicas.openAll(publisher.image)
   const judged = memory === undefined ? { verdicts: found } : await judgeLogs(env, { ...o, replicas, memory }, found)
-  others?.network.onRequest(RPC_FETCH, (payload, from) => replicas.answerFollower(payload, from))
-  others?.network.onNotice(RPC_PROMISE, (payload, from) => replicas.promised(payload, from))
+  others?.network.onRequest(RPC_FETCH, (payload, from) => replicas.handleFollowerFetch(payload, from))
+  others?.network.onNotice(RPC_ACK, (payload, from) => replicas.handleAcks(payload, from))
   return { memory, ...judged }
 }
 

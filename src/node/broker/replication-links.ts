@@ -1,7 +1,7 @@
 // Connects the replicas of a broker with its node: the controller, the other brokers, and the settings of followers.
 import { requestFromPeer } from '../../broker/between-brokers/messenger.ts'
 import type { Config } from '../../config/config.ts'
-import { RPC_FETCH, RPC_PROMISE } from '../../net/rpc/rpc-methods.ts'
+import { RPC_ACK, RPC_FETCH } from '../../net/rpc/rpc-methods.ts'
 import { ELIGIBLE_LEADERS_NOT_AVAILABLE, KafkaError, NONE } from '../../protocol/errors.ts'
 import type { FollowerSettings, ReplicationWorld } from '../../replication/replication-world.ts'
 import type { FlushTimes } from '../health/flush-times.ts'
@@ -35,7 +35,7 @@ export function replicationWorld(
       const skipsArchived = isEmpty && config.current['follower.fetch.last.tiered.offset.enable']
       return (await requestFromPeer(others?.network.peers, leaderId, 'localStart', { ...question, skipsArchived }))?.starts[0]
     },
-    sendPromise: (leaderId, payload) => others?.network.peers.notice(leaderId, 'control', RPC_PROMISE, payload),
+    sendAcks: (leaderId, payload) => others?.network.peers.notice(leaderId, 'control', RPC_ACK, payload),
   }
 }
 

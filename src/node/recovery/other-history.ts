@@ -10,7 +10,7 @@ import type { RaftDriver } from '../../raft/driver.ts'
 import { endOf } from '../../raft/log-tail.ts'
 import type { LoadedLog } from '../../raft/store.ts'
 import type { OtherHistory } from '../../raft/types.ts'
-import { isQuorumsOwn } from '../../raft/voter-entry.ts'
+import { isControlEntry } from '../../raft/voter-entry.ts'
 import { newerError, pack, unpack } from '../../util/pack.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { RestartNeeded } from './restarts.ts'
@@ -175,5 +175,5 @@ function imageAt(release: Release, { snapshot, batches }: StoredLog, offset: num
 }
 
 function isOfImage(payload: Uint8Array): boolean {
-  return !isQuorumsOwn(payload)
+  return !isControlEntry(payload)
 }

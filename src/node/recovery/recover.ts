@@ -16,7 +16,7 @@ import { isLater, NOBODY, type Recovery } from '../../net/rpc/rpc-handshake.ts'
 import { voterSetsOf } from '../../raft/core/voter-sets.ts'
 import { type LoadedLog, QuorumStore } from '../../raft/store.ts'
 import type { Voter } from '../../raft/types.ts'
-import { encodeVoters, isQuorumsOwn, readVoters } from '../../raft/voter-entry.ts'
+import { encodeVoters, isControlEntry, readVoters } from '../../raft/voter-entry.ts'
 import { formatAddress } from '../../util/address.ts'
 import { uuidFromBytes } from '../../util/uuid.ts'
 import { identityOperations, peekIdentity, refuseForeignDirectory, type StoredIdentity } from '../directory/identity.ts'
@@ -144,10 +144,10 @@ async function recover(env: Env, survivor: Survivor, o: Attempt & { meta: Kv; st
 
 /** Applies the whole log. Its last entries may have been committed without this node knowing it. */
 function imageOf({ snapshot, batches, endOffset }: LoadedLog): MetadataImage {
-  const chunks = snapshot?.chunks.filter(chunk => !isQuorumsOwn(chunk)) ?? []
+  const chunks = snapshot?.chunks.filter(chunk => !isControlEntry(chunk)) ?? []
   const image = snapshot === undefined ? emptyImage() : decodeSnapshot({ ...snapshot, chunks })
   for (const { payloads } of batches)
-    for (const payload of payloads) if (!isQuorumsOwn(payload)) applyRecord(image, readRecord(THIS_RELEASE, payload))
+    for (const payload of payloads) if (!isControlEntry(payload)) applyRecord(image, readRecord(THIS_RELEASE, payload))
   image.offset = endOffset
   image.epoch = batches.at(-1)?.epoch ?? image.epoch
   return image

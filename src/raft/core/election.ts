@@ -10,25 +10,25 @@
 // - `prevailing`: there are two histories, and brokers have used only the candidate's. The voter's own committed entries are then lost.
 //   Rule 3 does not apply, because it would compare offsets of two histories.
 
-import type { EndQuorumEpoch, PreVote, PreVoteAnswer, Vote, VoteAnswer } from '../messages.ts'
+import type { EndQuorumEpoch, PreVote, PreVoteResponse, Vote, VoteResponse } from '../messages.ts'
 import { isCounted, isOnlyVoter, isRefilling, majorityOf, peersOf } from '../voters.ts'
 import { acknowledgedBy, hasLostEntries, noteAcknowledged } from './acknowledged.ts'
-import { askForLeader } from './following.ts'
+import { discoverLeader } from './following.ts'
 import { claimOf, standingOf } from './history.ts'
 import { becomeLeader } from './leading.ts'
 import { lastEpochOf } from './log-index.ts'
 import {
   allowForOtherDisks,
   backOffWhenLost,
-  giveWay,
-  hurryOwnRound,
+  endRoundForLowerId,
   isVoteUnderWay,
-  notePreVoteAnswer,
+  notePreVoteResponse,
   prefersAnother,
+  startOwnRoundNow,
   waitsForDisk,
   waitsForVotes,
 } from './preferences.ts'
-import { electionWait, enterEpoch, hearOfLeader, leaderIsGone, loseLeader, resultWait, saveVote, send } from './roles.ts'
+import { electionWait, enterEpoch, leaderIsGone, learnOfLeader, loseLeader, resultWait, saveVote, send } from './roles.ts'
 import { isDiskStalled } from './stalls.ts'
 import { type RaftState, type Step, voteIsSaved } from './state.ts'
 
@@ -39,10 +39,10 @@ export function startPreVote(step: Step): void {
   loseLeader(state)
   state.election.dueAt = now + electionWait(step)
   // This node may be a voter only in its outdated log. Then no leader announces itself to it.
-  if (hasLostEntries(state) || isRefilling(state)) return void askForLeader(step)
+  if (hasLostEntries(state) || isRefilling(state)) return void discoverLeader(step)
   state.role = 'prospective'
   state.election.granted.add(state.nodeId)
-  askVoters(step)
+  requestVotes(step)
 }
 
 /** Begins the next epoch with a vote for itself. The other voters are asked when that vote is on disk. */
@@ -59,13 +59,13 @@ export function onVoteSaved(step: Step, o: { readonly epoch: number; readonly vo
   state.publicEpoch = Math.max(state.publicEpoch, o.epoch)
   state.disk.savedVotedFor = o.votedFor
   if (!voteIsSaved(state)) return
-  for (const message of state.disk.heldAnswers.splice(0)) effects.push({ type: 'send', message })
+  for (const message of state.disk.heldResponses.splice(0)) effects.push({ type: 'send', message })
   allowForOtherDisks(step)
   if (state.role !== 'candidate' || state.election.granted.size > 0) return
   state.election.granted.add(state.nodeId)
   state.election.votes.add(state.nodeId)
   if (isMajority(state, state.election.votes)) becomeLeader(step)
-  else askVoters(step)
+  else requestVotes(step)
 }
 
 /** Starts an election that is due, or another one if the last was not decided in time. */
@@ -74,7 +74,7 @@ export function onElectionTick(step: Step): void {
   if (now >= state.election.dueAt) {
     if (waitsForDisk(step)) state.election.dueAt = now + electionWait(step)
     else startPreVote(step)
-  } else if (now >= state.election.resendAt) askVoters(step)
+  } else if (now >= state.election.resendAt) requestVotes(step)
 }
 
 /**
@@ -85,20 +85,20 @@ export function onPreVote(step: Step, request: PreVote): void {
   const { state } = step
   const { from, epoch } = request
   if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // the leader does not ask for votes
-  const isFit = judgeCandidate(step, request)
+  const isLogAcceptable = checkCandidateLog(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.follower.hasFetched)
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !waitsForVotes(step)
-  const granted = isEligible && isFit && !prefersAnother(step, from)
+  const granted = isEligible && isLogAcceptable && !prefersAnother(step, from)
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoteUnderWay(step) && { isVoting: true }) })
-  if (granted) giveWay(step, from)
-  else if (isEligible) hurryOwnRound(step)
+  if (granted) endRoundForLowerId(step, from)
+  else if (isEligible) startOwnRoundNow(step)
 }
 
-export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId, isVoting = false }: PreVoteAnswer): void {
+export function onPreVoteResponse(step: Step, { from, epoch, granted, leaderId, isVoting = false }: PreVoteResponse): void {
   const { state } = step
   if (epoch !== state.epoch || state.role === 'leader') return
-  notePreVoteAnswer(step, { from, isVoting })
-  if (!granted && hearOfLeader(step, leaderId, from)) return
+  notePreVoteResponse(step, { from, isVoting })
+  if (!granted && learnOfLeader(step, leaderId, from)) return
   // This node may have learned during the round that it has an old copy.
   if (state.role !== 'prospective' || hasLostEntries(state)) return
   count(state, from, granted)
@@ -109,11 +109,11 @@ export function onPreVoteAnswer(step: Step, { from, epoch, granted, leaderId, is
 export function onVote(step: Step, request: Vote): void {
   const { state, now } = step
   const { from, epoch } = request
-  const isFit = judgeCandidate(step, request)
+  const isLogAcceptable = checkCandidateLog(step, request)
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && state.leaderId === -1
   // A repeated request must pass the other checks again, because another directory may use that node id.
   const isFree = state.votedFor === from || state.votedFor === -1
-  const granted = isEligible && isFree && isFit
+  const granted = isEligible && isFree && isLogAcceptable
   if (!granted) return void send(step, from, { type: 'voteAnswer', granted, leaderId: state.leaderId })
   // A repeated request must not shorten the wait for slow voters.
   const notBefore = state.votedFor === from ? state.election.dueAt : now
@@ -126,10 +126,10 @@ export function onVote(step: Step, request: Vote): void {
   sendWhenVoteIsSaved(step, from)
 }
 
-export function onVoteAnswer(step: Step, { from, epoch, granted, leaderId }: VoteAnswer): void {
+export function onVoteResponse(step: Step, { from, epoch, granted, leaderId }: VoteResponse): void {
   const { state } = step
   if (epoch !== state.epoch || state.role === 'leader') return
-  if (!granted && hearOfLeader(step, leaderId, from)) return
+  if (!granted && learnOfLeader(step, leaderId, from)) return
   if (state.election.votes.size === 0 || hasLostEntries(state)) return
   if (granted) state.election.votes.add(from)
   if (isMajority(state, state.election.votes)) return void becomeLeader(step)
@@ -153,7 +153,7 @@ export function onEndQuorumEpoch(step: Step, { from, epoch, successors }: EndQuo
 }
 
 /** Asks all voters that have not answered in this round. */
-export function askVoters(step: Step, only?: number): void {
+export function requestVotes(step: Step, only?: number): void {
   const { state, now } = step
   state.election.resendAt = now + state.electionTimeoutMs / 4
   const type = state.role === 'candidate' ? 'vote' : 'preVote'
@@ -170,7 +170,7 @@ function sendWhenVoteIsSaved(step: Step, to: number): void {
   const { nodeId: from, directoryId, epoch } = state
   const body = { type: 'voteAnswer', granted: true, leaderId: -1 } as const
   if (voteIsSaved(state)) send(step, to, body)
-  else state.disk.heldAnswers.push({ ...body, from, directoryId, to, epoch })
+  else state.disk.heldResponses.push({ ...body, from, directoryId, to, epoch })
 }
 
 function count(state: RaftState, from: number, granted: boolean): void {
@@ -184,7 +184,7 @@ function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean 
 }
 
 /** Takes note of what the request says about the logs. @returns true if both logs allow a vote for this candidate */
-function judgeCandidate({ state, effects }: Step, request: PreVote | Vote): boolean {
+function checkCandidateLog({ state, effects }: Step, request: PreVote | Vote): boolean {
   const standing = standingOf(state, request.history)
   if (standing === 'rival')
     effects.push({ type: 'metOtherHistory', nodeId: request.from, foundBy: 'voter', commonOffset: 0, mustYield: false })

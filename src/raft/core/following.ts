@@ -2,34 +2,34 @@
 // and load a snapshot if they are too far behind. KIP-595, KIP-630.
 import { noteLate } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
-import type { FetchAnswer, FetchRefused, SnapshotChunk, SnapshotId } from '../messages.ts'
+import type { FetchRefused, FetchResponse, SnapshotChunk, SnapshotId } from '../messages.ts'
 import type { OtherHistory, RaftEvent, Voter } from '../types.ts'
 import { encodeVoters } from '../voter-entry.ts'
 import { forgetOldSets } from '../voters.ts'
 import { forgetOtherHistories, noteAcknowledged } from './acknowledged.ts'
 import { claimOf, epochsBefore, epochsOfSnapshot, historyOf, isLeadersHistory, withBatches } from './history.ts'
 import { appendTo, endOfEpoch, type LogIndex, lastEpochOf, restartAt, truncateTo } from './log-index.ts'
-import { askNamedLeader, awaitLeader, becomeFollower, hearOfLeader, leaderIsGone, loseLeader, send } from './roles.ts'
+import { awaitLeader, becomeFollower, fetchFromNamedLeader, leaderIsGone, learnOfLeader, loseLeader, send } from './roles.ts'
 import type { FollowerState, RaftState, Step } from './state.ts'
 import { forgetVotersFrom, noteVoters, restartVoters } from './voter-sets.ts'
 
 /** A hint does not repeat a request that was sent less than this many milliseconds ago. */
-const HINT_REST_MS = 50
+const HINT_RETRY_MS = 50
 /** Milliseconds until the next request of an observer that knows no leader, or whose snapshot no longer exists. */
 const SEARCH_MS = 100
 
 /** Asks the leader for the next entries. Without a leader, an observer asks the next voter who leads. */
-export function ask(step: Step): void {
+export function sendFetch(step: Step): void {
   const { state, now } = step
   const { log } = state
   const { receiving } = state.follower
-  const to = state.leaderId === -1 ? nextToAsk(state) : state.leaderId
-  if (to === undefined) return void (state.follower.askAt = Number.POSITIVE_INFINITY)
+  const to = state.leaderId === -1 ? nextVoter(state) : state.leaderId
+  if (to === undefined) return void (state.follower.nextRequestAt = Number.POSITIVE_INFINITY)
   // A repeated request has high watermark 0, so that the leader answers at once instead of waiting for a change.
   // With another configuration, the leader may hold requests for longer than this node waits.
-  const highWatermark = state.follower.hasAsked ? 0 : state.highWatermark
-  state.follower.hasAsked = true
-  state.follower.askAt = now + (state.leaderId === -1 ? SEARCH_MS : state.fetchTimeoutMs / 2)
+  const highWatermark = state.follower.isRequestInFlight ? 0 : state.highWatermark
+  state.follower.isRequestInFlight = true
+  state.follower.nextRequestAt = now + (state.leaderId === -1 ? SEARCH_MS : state.fetchTimeoutMs / 2)
   if (receiving !== undefined) {
     send(step, to, { type: 'fetchSnapshot', snapshot: receiving.snapshot, index: receiving.chunks.length })
   } else {
@@ -39,9 +39,9 @@ export function ask(step: Step): void {
 }
 
 /** For a voter that may not ask for pre-votes. The next voter responds as the leader, or names it. */
-export function askForLeader(step: Step): void {
-  const to = nextToAsk(step.state)
-  if (to !== undefined) askNamedLeader(step, to)
+export function discoverLeader(step: Step): void {
+  const to = nextVoter(step.state)
+  if (to !== undefined) fetchFromNamedLeader(step, to)
 }
 
 /**
@@ -55,12 +55,12 @@ export function onHint(step: Step, { epoch, leaderId, committedOffset }: RaftEve
   if (epoch < state.epoch) return
   if (leaderId !== state.leaderId) {
     if (epoch === state.epoch && state.leaderId !== -1) return
-    askNamedLeader(step, leaderId)
+    fetchFromNamedLeader(step, leaderId)
   } else if (epoch > state.epoch || committedOffset > state.highWatermark) {
-    const askedAt = state.follower.askAt - state.fetchTimeoutMs / 2
-    if (state.follower.wasRepeatedOnHint || now < askedAt + HINT_REST_MS) return
+    const requestedAt = state.follower.nextRequestAt - state.fetchTimeoutMs / 2
+    if (state.follower.wasRepeatedOnHint || now < requestedAt + HINT_RETRY_MS) return
     state.follower.wasRepeatedOnHint = true
-    state.follower.askAt = now
+    state.follower.nextRequestAt = now
   }
 }
 
@@ -71,28 +71,29 @@ export function onFollowerTick(step: Step): void {
   loseLeader(state)
 }
 
-export function onFetchAnswer(step: Step, answer: FetchAnswer): void {
+export function onFetchResponse(step: Step, response: FetchResponse): void {
   const { state } = step
   const { log } = state
   // This node was looking for the leader and has found it.
-  const wasSought = state.role === 'observer' || state.follower.namedLeaderId === answer.from
-  if (wasSought && state.role !== 'leader' && state.leaderId === -1 && answer.epoch === state.epoch)
-    return void becomeFollower(step, answer.from)
-  if (!isExpected(state, answer)) return
-  const isCurrent = answer.fetchOffset === log.endOffset && answer.lastEpoch === lastEpochOf(log)
-  const other = answer.split === undefined ? isCurrent && lackOf(state, answer) : { ...answer.split, foundBy: 'leader' as const }
+  const wasSought = state.role === 'observer' || state.follower.namedLeaderId === response.from
+  if (wasSought && state.role !== 'leader' && state.leaderId === -1 && response.epoch === state.epoch)
+    return void becomeFollower(step, response.from)
+  if (!isExpected(state, response)) return
+  const isCurrent = response.fetchOffset === log.endOffset && response.lastEpoch === lastEpochOf(log)
+  const other =
+    response.split === undefined ? isCurrent && inferOtherHistory(state, response) : { ...response.split, foundBy: 'leader' as const }
   if (other) return void (isCurrent && meetOtherHistory(step, other))
-  for (const entry of answer.acknowledged ?? []) noteAcknowledged(state, entry)
+  for (const entry of response.acknowledged ?? []) noteAcknowledged(state, entry)
   if (!isCurrent) return
-  wasAnswered(step)
-  if (answer.diverging === null) state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, isSame: true }
-  if (answer.snapshot !== null) startReceiving(state, answer.snapshot)
-  else if (answer.diverging !== null) cutOff(step, answer.diverging)
+  noteResponse(step)
+  if (response.diverging === null) state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, isSame: true }
+  if (response.snapshot !== null) startReceiving(state, response.snapshot)
+  else if (response.diverging !== null) truncateDiverged(step, response.diverging)
   else {
-    appendFetched(step, answer)
-    learnHighWatermark(step, Math.min(answer.highWatermark, log.endOffset))
-    state.history.usedOffset = Math.max(state.history.usedOffset, Math.min(answer.usedOffset ?? 0, state.highWatermark))
-    if (lastEpochOf(log) === state.epoch && answer.highWatermark === log.endOffset) forgetOtherHistories(state)
+    appendFetched(step, response)
+    learnHighWatermark(step, Math.min(response.highWatermark, log.endOffset))
+    state.history.usedOffset = Math.max(state.history.usedOffset, Math.min(response.usedOffset ?? 0, state.highWatermark))
+    if (lastEpochOf(log) === state.epoch && response.highWatermark === log.endOffset) forgetOtherHistories(state)
   }
 }
 
@@ -104,11 +105,11 @@ export function giveUpHistory(step: Step, voters: readonly Voter[]): void {
   state.lostOffset = 0
   Object.assign(state.history, { storedOffset: 0, usedOffset: 0, yieldedEpoch: state.epoch, compared: undefined })
   install(step, { snapshot: { endOffset: 0, epoch: 0 }, chunks: [encodeVoters(voters)] })
-  state.follower.askAt = step.now
+  state.follower.nextRequestAt = step.now
 }
 
 /** A leader of an older release does not compare histories. It shows another one only by asking this node to cut committed entries. */
-function lackOf(state: RaftState, { diverging, highWatermark }: FetchAnswer): Omit<OtherHistory, 'nodeId'> | undefined {
+function inferOtherHistory(state: RaftState, { diverging, highWatermark }: FetchResponse): Omit<OtherHistory, 'nodeId'> | undefined {
   if (diverging === null || endOfCommon(state.log, diverging) >= historyOf(state).committedOffset) return undefined
   return { commonOffset: 0, mustYield: highWatermark > diverging.endOffset || state.acceptsOldCopy, foundBy: 'follower' }
 }
@@ -116,8 +117,8 @@ function lackOf(state: RaftState, { diverging, highWatermark }: FetchAnswer): Om
 /** The node goes on asking, because the leader may resign or change its verdict. */
 function meetOtherHistory(step: Step, other: Omit<OtherHistory, 'nodeId'>): void {
   const { state, now, effects } = step
-  wasAnswered(step)
-  state.follower.askAt = now + SEARCH_MS
+  noteResponse(step)
+  state.follower.nextRequestAt = now + SEARCH_MS
   state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, isSame: false }
   effects.push({ type: 'metOtherHistory', nodeId: state.leaderId, ...other })
 }
@@ -127,9 +128,9 @@ export function onFetchRefused(step: Step, { from, epoch, leaderId }: FetchRefus
   const { state, now } = step
   if (epoch !== state.epoch) return
   if (state.leaderId === from && leaderId !== from) leaderIsGone(step)
-  else if (hearOfLeader(step, leaderId, from)) return
+  else if (learnOfLeader(step, leaderId, from)) return
   else if (state.leaderId !== -1) return
-  if (state.role === 'observer') state.follower.askAt = now + SEARCH_MS
+  if (state.role === 'observer') state.follower.nextRequestAt = now + SEARCH_MS
 }
 
 export function onSnapshotChunk(step: Step, { from, epoch, snapshot, index, chunkCount, chunk }: SnapshotChunk): void {
@@ -137,10 +138,10 @@ export function onSnapshotChunk(step: Step, { from, epoch, snapshot, index, chun
   const { receiving } = state.follower
   if (!isExpected(state, { from, epoch }) || receiving === undefined) return
   if (!isSame(receiving.snapshot, snapshot) || index !== receiving.chunks.length) return
-  wasAnswered(step)
+  noteResponse(step)
   if (chunkCount === 0) {
     state.follower.receiving = undefined
-    state.follower.askAt = now + SEARCH_MS
+    state.follower.nextRequestAt = now + SEARCH_MS
     return
   }
   receiving.chunks.push(chunk)
@@ -150,47 +151,48 @@ export function onSnapshotChunk(step: Step, { from, epoch, snapshot, index, chun
 }
 
 /** A flush has finished. The leader is informed at once. */
-export function tellFlushed(step: Step): void {
+export function reportFlush(step: Step): void {
   const { state } = step
   const { endOffset: fetchOffset, flushedOffset } = state.log
-  if (state.role !== 'follower' || !state.follower.hasFetched || !state.follower.hasAsked || isLeadersHistory(state) === false) return
+  if (state.role !== 'follower' || !state.follower.hasFetched || !state.follower.isRequestInFlight || isLeadersHistory(state) === false)
+    return
   send(step, state.leaderId, { type: 'flushReport', fetchOffset, lastEpoch: lastEpochOf(state.log), flushedOffset })
 }
 
-function nextToAsk(state: RaftState): number | undefined {
+function nextVoter(state: RaftState): number | undefined {
   const others = state.voters.filter(({ nodeId }) => nodeId !== state.nodeId)
-  return others.length === 0 ? undefined : others[state.follower.nextToAsk++ % others.length]!.nodeId
+  return others.length === 0 ? undefined : others[state.follower.nextVoter++ % others.length]!.nodeId
 }
 
 /** True if this is the leader's answer to a request that is under way. */
 function isExpected(state: RaftState, { from, epoch }: { readonly from: number; readonly epoch: number }): boolean {
-  return epoch === state.epoch && from === state.leaderId && state.role !== 'leader' && state.follower.hasAsked
+  return epoch === state.epoch && from === state.leaderId && state.role !== 'leader' && state.follower.isRequestInFlight
 }
 
-function wasAnswered(step: Step): void {
+function noteResponse(step: Step): void {
   const { state, now } = step
   const limitMs = state.fetchTimeoutMs
   // After half of the fetch timeout a request is repeated, and answered at once.
-  if (state.follower.hasFetched) noteLate(state.lateness, { lateMs: now - state.follower.answeredAt - limitMs / 2, limitMs }, now)
-  state.follower.answeredAt = now
+  if (state.follower.hasFetched) noteLate(state.lateness, { lateMs: now - state.follower.lastResponseAt - limitMs / 2, limitMs }, now)
+  state.follower.lastResponseAt = now
   state.follower.hasFetched = true
-  state.follower.hasAsked = false
+  state.follower.isRequestInFlight = false
   state.follower.wasRepeatedOnHint = false
   awaitLeader(step)
-  state.follower.askAt = now
+  state.follower.nextRequestAt = now
 }
 
 /** Appends the batches only if they continue exactly where the log ends. */
-function appendFetched(step: Step, { batches, epoch }: FetchAnswer): void {
+function appendFetched(step: Step, { batches, epoch }: FetchResponse): void {
   const { state, effects } = step
-  if (batches.length === 0 || !goOn(state.log, batches, epoch)) return
+  if (batches.length === 0 || !continuesLog(state.log, batches, epoch)) return
   for (const batch of batches) appendTo(state.log, { ...batch, count: batch.payloads.length })
   state.history.epochs = withBatches(state.history.epochs, batches)
   effects.push({ type: 'append', batches })
   noteVoters(step, batches)
 }
 
-function goOn(log: LogIndex, batches: FetchAnswer['batches'], leaderEpoch: number): boolean {
+function continuesLog(log: LogIndex, batches: FetchResponse['batches'], leaderEpoch: number): boolean {
   let [offset, epoch] = [log.endOffset, lastEpochOf(log)]
   for (const batch of batches) {
     if (batch.baseOffset !== offset || batch.epoch < epoch || batch.epoch > leaderEpoch || batch.payloads.length === 0) return false
@@ -201,7 +203,7 @@ function goOn(log: LogIndex, batches: FetchAnswer['batches'], leaderEpoch: numbe
 }
 
 /** Truncates what the leader's log does not have. If an older epoch differs too, the next response says so. */
-function cutOff(step: Step, diverging: NonNullable<FetchAnswer['diverging']>): void {
+function truncateDiverged(step: Step, diverging: NonNullable<FetchResponse['diverging']>): void {
   const { state, effects } = step
   const { log } = state
   const endOffset = endOfCommon(log, diverging)
@@ -211,7 +213,7 @@ function cutOff(step: Step, diverging: NonNullable<FetchAnswer['diverging']>): v
   forgetVotersFrom(step, endOffset)
 }
 
-function endOfCommon(log: LogIndex, diverging: NonNullable<FetchAnswer['diverging']>): number {
+function endOfCommon(log: LogIndex, diverging: NonNullable<FetchResponse['diverging']>): number {
   const own = endOfEpoch(log, diverging.epoch) ?? { epoch: log.startEpoch, endOffset: log.startOffset }
   return own.epoch === diverging.epoch ? Math.min(own.endOffset, diverging.endOffset) : own.endOffset
 }

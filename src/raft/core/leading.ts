@@ -2,14 +2,14 @@
 // and resign if a majority is silent. KIP-595; Raft §5.3, §5.4.2; check-quorum: thesis §6.2.
 import { newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
-import type { Fetch, FetchAnswer, FetchSnapshot, FlushReport } from '../messages.ts'
+import type { Fetch, FetchResponse, FetchSnapshot, FlushReport } from '../messages.ts'
 import type { ReplicaProgress } from '../types.ts'
 import { forgetOldSets, isCounted, isOnlyVoter, majorityOf, peersOf } from '../voters.ts'
 import { acknowledgedByVoters, forgetOtherHistories } from './acknowledged.ts'
 import { noteUse, splitWith, withBatches } from './history.ts'
 import { appendTo, endOfEpoch, epochAt, lastEpochOf } from './log-index.ts'
 import { announceEveryMs, progressOf, replicaKey } from './replica-progress.ts'
-import { electionWait, endElections, loseLeader, send, tellLeadership } from './roles.ts'
+import { electionWait, emitLeaderChange, endElections, loseLeader, send } from './roles.ts'
 import { noteWait } from './stalls.ts'
 import { delayOf, type RaftState, type Step } from './state.ts'
 import { noteVoters } from './voter-sets.ts'
@@ -17,7 +17,7 @@ import { noteVoters } from './voter-sets.ts'
 /** An observer that has not fetched for this long is forgotten. */
 const OBSERVER_FORGOTTEN_MS = 300_000
 
-type Question = Pick<Fetch, 'fetchOffset' | 'lastEpoch'>
+type FetchPosition = Pick<Fetch, 'fetchOffset' | 'lastEpoch'>
 
 export function becomeLeader(step: Step): void {
   const { state, now } = step
@@ -34,7 +34,7 @@ export function becomeLeader(step: Step): void {
   // If this node is the only voter, everything on its disk is committed, because no other node could have committed anything.
   if (isOnlyVoter(state)) advanceHighWatermark(step, state.log.flushedOffset)
   else state.leader.announceAt = now + announceEveryMs(state)
-  tellLeadership(step)
+  emitLeaderChange(step)
   for (const { nodeId } of peersOf(state)) send(step, nodeId, { type: 'beginQuorumEpoch' })
   appendProposals(step, [[Buffer.alloc(0)]])
 }
@@ -74,7 +74,7 @@ export function appendProposals(step: Step, proposals: readonly (readonly Uint8A
   state.leader.appendedAt = step.now
   effects.push({ type: 'append', batches })
   noteVoters(step, batches)
-  answerParked(step)
+  completeParked(step)
 }
 
 export function onFetch(step: Step, fetch: Fetch): void {
@@ -83,7 +83,7 @@ export function onFetch(step: Step, fetch: Fetch): void {
   if (state.role !== 'leader' || fetch.epoch !== state.epoch) return void refuse(step, from)
   const split = fetch.history && splitWith(state, { nodeId: from, directoryId: fetch.directoryId }, fetch.history)
   if (split?.prevails === true) return void resign(step, from)
-  if (split !== undefined) return void send(step, from, { ...answerTo(state, fetch), split })
+  if (split !== undefined) return void send(step, from, { ...responseTo(state, fetch), split })
   const replica = senderOf(state, fetch)
   replica.parked = undefined
   const verdict = compare(state, fetch)
@@ -91,12 +91,12 @@ export function onFetch(step: Step, fetch: Fetch): void {
   if (replica.isVoter) noteWait(step, fetch)
   noteFetch(step, replica, fetchOffset)
   // After a pause of this process, old requests lie in the socket. Only one that follows a later answer is new, and no repeated one.
-  if (highWatermark > 0 && replica.releasedAt >= state.leader.silenceCountsFrom) replica.followedAt = replica.releasedAt
-  if (verdict !== 'agrees') return void send(step, from, { ...answerTo(state, fetch), ...verdict })
+  if (highWatermark > 0 && replica.respondedAt >= state.leader.silenceCountsFrom) replica.followedAt = replica.respondedAt
+  if (verdict !== 'agrees') return void send(step, from, { ...responseTo(state, fetch), ...verdict })
   noteFlushed(step, replica, fetch)
-  if (fetchOffset < state.log.endOffset || highWatermark < state.highWatermark || replica.releasedAt < state.leader.probedAt) {
-    replica.releasedAt = now
-    answer(step, from, fetch)
+  if (fetchOffset < state.log.endOffset || highWatermark < state.highWatermark || replica.respondedAt < state.leader.probedAt) {
+    replica.respondedAt = now
+    respond(step, from, fetch)
   } else replica.parked = { fetchOffset, lastEpoch, highWatermark, until: now + holdMs(state) }
 }
 
@@ -119,7 +119,7 @@ export function onFetchSnapshot(step: Step, request: FetchSnapshot): void {
   const envelope = { from: state.nodeId, directoryId: state.directoryId, to: from, epoch }
   effects.push({
     type: 'sendChunk',
-    answer: { type: 'snapshotChunk', ...envelope, snapshot, index, chunkCount: 0, chunk: Buffer.alloc(0) },
+    response: { type: 'snapshotChunk', ...envelope, snapshot, index, chunkCount: 0, chunk: Buffer.alloc(0) },
   })
 }
 
@@ -132,11 +132,11 @@ export function advanceHighWatermark(step: Step, offset: number): void {
   forgetOtherHistories(state)
   forgetOldSets(state)
   effects.push({ type: 'committed', endOffset: offset })
-  answerParked(step)
+  completeParked(step)
 }
 
 /** Only an entry of the leader's own epoch can be committed, and all entries before it with it (Raft §5.4.2, figure 8). */
-export function countFlushed(step: Step): void {
+export function commitFlushed(step: Step): void {
   const { state } = step
   if (state.role !== 'leader') return
   const flushed = [...state.leader.replicas.values()].filter(({ isVoter }) => isVoter).map(({ flushedOffset }) => flushedOffset)
@@ -149,7 +149,7 @@ export function onLeaderTick(step: Step): void {
   const { state, now } = step
   if (now >= silenceEndsAt(state)) return void resign(step)
   // Requests that are due soon are answered too. Then all replicas ask at the same time, and an idle leader wakes up less often.
-  if (now >= nextParkedUntil(state)) answerParked(step, holdMs(state) / 2)
+  if (now >= nextParkedUntil(state)) completeParked(step, holdMs(state) / 2)
   for (const replica of state.leader.replicas.values())
     if (!replica.isVoter && replica.lastFetchAt <= now - OBSERVER_FORGOTTEN_MS) state.leader.replicas.delete(replicaKey(replica))
   if (now < announcementDueAt(state)) return
@@ -167,8 +167,8 @@ export function announcementDueAt(state: RaftState): number {
 }
 
 /** Time since which a voter could have fetched and has not; Infinity for one that waits for our answer, and for observers. */
-function silentSince({ isVoter, parked, lastFetchAt, releasedAt }: ReplicaProgress): number {
-  return isVoter && parked === undefined ? Math.max(lastFetchAt, releasedAt) : Number.POSITIVE_INFINITY
+function silentSince({ isVoter, parked, lastFetchAt, respondedAt }: ReplicaProgress): number {
+  return isVoter && parked === undefined ? Math.max(lastFetchAt, respondedAt) : Number.POSITIVE_INFINITY
 }
 
 /** Longest time for which a fetch request waits for new entries. */
@@ -222,7 +222,7 @@ function noteSilence({ state, now }: Step): void {
 export function probe(step: Step): void {
   if (step.state.role !== 'leader' || isOnlyVoter(step.state)) return
   step.state.leader.probedAt = step.now
-  answerParked(step, Number.POSITIVE_INFINITY)
+  completeParked(step, Number.POSITIVE_INFINITY)
 }
 
 function longestSilenceMs({ fetchTimeoutMs }: RaftState): number {
@@ -257,28 +257,28 @@ function refuse(step: Step, to: number): void {
 }
 
 /** Answers the fetch requests for which something has changed, or whose time is over or will be within `soonMs`. */
-function answerParked(step: Step, soonMs = 0): void {
+function completeParked(step: Step, soonMs = 0): void {
   const { state, now } = step
   for (const replica of state.leader.replicas.values()) {
     const { parked } = replica
     if (parked === undefined) continue
     if (parked.fetchOffset >= state.log.endOffset && parked.highWatermark >= state.highWatermark && now < parked.until - soonMs) continue
     replica.parked = undefined
-    replica.releasedAt = now
-    answer(step, replica.nodeId, parked)
+    replica.respondedAt = now
+    respond(step, replica.nodeId, parked)
   }
 }
 
 /** Sends the entries after the end of the replica's log, which agrees with ours. */
-function answer(step: Step, to: number, question: Question): void {
+function respond(step: Step, to: number, position: FetchPosition): void {
   const { state, effects } = step
-  const body = answerTo(state, question)
-  if (question.fetchOffset === state.log.endOffset) return void send(step, to, body)
+  const body = responseTo(state, position)
+  if (position.fetchOffset === state.log.endOffset) return void send(step, to, body)
   const envelope = { from: state.nodeId, directoryId: state.directoryId, to, epoch: state.epoch }
-  effects.push({ type: 'sendBatches', answer: { ...body, ...envelope } })
+  effects.push({ type: 'sendBatches', response: { ...body, ...envelope } })
 }
 
-function answerTo(state: RaftState, { fetchOffset, lastEpoch }: Question) {
+function responseTo(state: RaftState, { fetchOffset, lastEpoch }: FetchPosition) {
   const { highWatermark } = state
   const acknowledged = acknowledgedByVoters(state)
   const body = { type: 'fetchAnswer', fetchOffset, lastEpoch, highWatermark, diverging: null, snapshot: null, batches: [] } as const
@@ -290,8 +290,8 @@ function answerTo(state: RaftState, { fetchOffset, lastEpoch }: Question) {
 /** Compares our log with one that ends at this offset and epoch. KIP-595, KIP-630. */
 function compare(
   { log, snapshot }: RaftState,
-  { fetchOffset, lastEpoch }: Question,
-): 'agrees' | Pick<FetchAnswer, 'diverging' | 'snapshot'> {
+  { fetchOffset, lastEpoch }: FetchPosition,
+): 'agrees' | Pick<FetchResponse, 'diverging' | 'snapshot'> {
   if (fetchOffset === log.startOffset && lastEpoch === log.startEpoch) return 'agrees'
   const end = fetchOffset < log.startOffset ? undefined : endOfEpoch(log, lastEpoch)
   if (end === undefined) {
@@ -313,7 +313,7 @@ function senderOf(state: RaftState, { from, directoryId }: { readonly from: numb
 function noteFetch({ state, now }: Step, replica: ReplicaProgress, fetchOffset: number): void {
   if (fetchOffset >= state.log.endOffset) replica.lastCaughtUpAt = now
   else if (fetchOffset >= replica.endOffsetAtLastFetch) replica.lastCaughtUpAt = replica.lastFetchAt
-  noteLate(replica.lateness, { lateMs: now - replica.releasedAt, limitMs: state.fetchTimeoutMs }, now)
+  noteLate(replica.lateness, { lateMs: now - replica.respondedAt, limitMs: state.fetchTimeoutMs }, now)
   replica.lastFetchAt = now
   replica.endOffset = fetchOffset
   replica.endOffsetAtLastFetch = state.log.endOffset
@@ -324,5 +324,5 @@ function noteFlushed(step: Step, replica: ReplicaProgress, o: { readonly fetchOf
   const flushedOffset = Math.min(o.flushedOffset, o.fetchOffset)
   if (flushedOffset <= replica.flushedOffset) return
   replica.flushedOffset = flushedOffset
-  if (replica.isVoter) countFlushed(step)
+  if (replica.isVoter) commitFlushed(step)
 }

@@ -69,8 +69,8 @@ export function moveStart(log: LogIndex, startOffset: number, startEpoch: number
   if (startOffset <= log.startOffset) return
   const inside = log.epochs.filter(({ startOffset: start }) => start >= startOffset)
   const across = log.epochs.findLast(({ startOffset: start }) => start < startOffset)
-  const goesOn = across !== undefined && startOffset < (inside[0]?.startOffset ?? log.endOffset)
-  log.epochs = goesOn ? [{ epoch: across.epoch, startOffset }, ...inside] : inside
+  const continues = across !== undefined && startOffset < (inside[0]?.startOffset ?? log.endOffset)
+  log.epochs = continues ? [{ epoch: across.epoch, startOffset }, ...inside] : inside
   log.startOffset = startOffset
   log.startEpoch = startEpoch
   // The snapshot is on disk, and with it these entries, although their own flush may not have finished.

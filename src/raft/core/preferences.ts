@@ -47,7 +47,7 @@ export function allowForOtherDisks({ state, now }: Step): void {
   state.preferences.awaitsResultUntil = now + Math.min(now - state.disk.savingSince, state.fetchTimeoutMs)
 }
 
-export function notePreVoteAnswer({ state, now }: Step, { from, isVoting }: { readonly from: number; readonly isVoting: boolean }): void {
+export function notePreVoteResponse({ state, now }: Step, { from, isVoting }: { readonly from: number; readonly isVoting: boolean }): void {
   const { preferences, disk } = state
   preferences.endedRoundFor.delete(from)
   if (isVoting && now < Math.max(disk.savingSince, preferences.leaderLostAt) + SLOWER_VOTE.mostMs)
@@ -59,7 +59,7 @@ export function notePreVoteAnswer({ state, now }: Step, { from, isVoting }: { re
  * vote. So the one with the higher id ends its round. It does so again only if the other one answers, because a voter that
  * hears nobody asks all the time, and cannot win.
  */
-export function giveWay(step: Step, to: number): void {
+export function endRoundForLowerId(step: Step, to: number): void {
   const { state, now } = step
   if (state.role !== 'prospective' || to >= state.nodeId || state.preferences.endedRoundFor.has(to)) return
   loseLeader(state)
@@ -68,7 +68,7 @@ export function giveWay(step: Step, to: number): void {
 }
 
 /** This node has refused a candidate, but an election is needed. So it starts one at once, unless it has given way. */
-export function hurryOwnRound({ state, now }: Step): void {
+export function startOwnRoundNow({ state, now }: Step): void {
   const { role, preferences, election } = state
   if (role === 'unattached' && preferences.isLeaderGone && preferences.endedRoundFor.size === 0)
     election.dueAt = Math.min(election.dueAt, now)

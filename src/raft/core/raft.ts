@@ -16,22 +16,31 @@ import type { RaftMessage } from '../messages.ts'
 import type { RaftDescription, RaftEffect, RaftEvent } from '../types.ts'
 import { isCounted, isOnlyVoter, isVoter, peersOf } from '../voters.ts'
 import {
-  askVoters,
   becomeCandidate,
   onElectionTick,
   onEndQuorumEpoch,
   onPreVote,
-  onPreVoteAnswer,
+  onPreVoteResponse,
   onVote,
-  onVoteAnswer,
+  onVoteResponse,
   onVoteSaved,
+  requestVotes,
 } from './election.ts'
-import { ask, giveUpHistory, onFetchAnswer, onFetchRefused, onFollowerTick, onHint, onSnapshotChunk, tellFlushed } from './following.ts'
+import {
+  giveUpHistory,
+  onFetchRefused,
+  onFetchResponse,
+  onFollowerTick,
+  onHint,
+  onSnapshotChunk,
+  reportFlush,
+  sendFetch,
+} from './following.ts'
 import { announceLargeChange, expectLargeChange, LARGE_CHANGE_ENTRIES } from './large-changes.ts'
 import {
   announcementDueAt,
   appendProposals,
-  countFlushed,
+  commitFlushed,
   nextParkedUntil,
   onFetch,
   onFetchSnapshot,
@@ -45,15 +54,15 @@ import {
 import { moveStart } from './log-index.ts'
 import { changeVoters } from './membership.ts'
 import {
-  askNamedLeader,
   awaitLeader,
   becomeFollower,
   electionWait,
+  emitLeaderChange,
   enterEpoch,
+  fetchFromNamedLeader,
   leaderIsGone,
   leaderIsSilent,
   send,
-  tellLeadership,
 } from './roles.ts'
 import { backOff, isMajorityWaiting, watchDisk, watchNextEntry } from './stalls.ts'
 import type { RaftState, Step } from './state.ts'
@@ -72,18 +81,18 @@ const BUSY = 0.05
 
 export function step(state: RaftState, event: RaftEvent, now: number, random: Random): readonly RaftEffect[] {
   const at: Step = { state, now, random, effects: [] }
-  const stoodStill = now - state.lastStepAt > PAUSE * state.fetchTimeoutMs
+  const wasPaused = now - state.lastStepAt > PAUSE * state.fetchTimeoutMs
   allowForOwnDelay(at)
   state.lastStepAt = now
-  if (stoodStill) startTimersAnew(at)
+  if (wasPaused) restartTimers(at)
   handle(at, event)
   if (state.role === 'leader') resignIfStalled(at)
   // A leader whose own removal was in its log leads only until the removal is committed.
   if (state.role === 'leader' && !state.isVoter) resign(at)
   if (state.role !== 'leader') refuseParked(at)
-  if (now >= state.follower.askAt) ask(at)
+  if (now >= state.follower.nextRequestAt) sendFetch(at)
   watchDisk(at, event.type === 'voteSaved' || event.type === 'flushed')
-  tellLeadership(at)
+  emitLeaderChange(at)
   return at.effects
 }
 
@@ -95,7 +104,7 @@ export function nextDeadline(state: RaftState): number {
     state.role === 'leader'
       ? Math.min(announcementDueAt(state), silenceEndsAt(state), nextParkedUntil(state))
       : state.follower.fetchDeadline
-  return Math.min(pulse, byRole, state.follower.askAt, state.election.dueAt, state.election.resendAt)
+  return Math.min(pulse, byRole, state.follower.nextRequestAt, state.election.dueAt, state.election.resendAt)
 }
 
 export function describe(state: RaftState): RaftDescription {
@@ -168,7 +177,7 @@ function handle(at: Step, event: RaftEvent): void {
 function start(at: Step): void {
   const { state } = at
   if (isOnlyVoter(state)) return void becomeCandidate(at)
-  if (!state.isVoter) return void (state.follower.askAt = at.now)
+  if (!state.isVoter) return void (state.follower.nextRequestAt = at.now)
   const place = peersOf(state).filter(({ nodeId }) => nodeId < state.nodeId).length
   leaderIsGone(at, place)
   // No other voter has this place, so nothing speaks for a random wait.
@@ -186,7 +195,7 @@ function receive(at: Step, message: RaftMessage): void {
   if (epoch > state.epoch) enterEpoch(at, epoch)
   // Another data directory uses the leader's node id. It may belong to the leader itself, if we do not know yet that it was added.
   // Then the message is one that only a leader sends.
-  if (!isFromVoter && from === state.leaderId && !isLeaders(message)) leaderIsGone(at)
+  if (!isFromVoter && from === state.leaderId && !isSentByLeader(message)) leaderIsGone(at)
   switch (message.type) {
     case 'preVote':
       return void onPreVote(at, message)
@@ -200,13 +209,13 @@ function receive(at: Step, message: RaftMessage): void {
     case 'voteAnswer':
       // A blank node with a voter's id will not vote, and no other node with that id will. So its refusal counts.
       if (!isFromVoter && (message.granted || !state.voters.some(({ nodeId }) => nodeId === from))) return
-      return void (message.type === 'voteAnswer' ? onVoteAnswer(at, message) : onPreVoteAnswer(at, message))
+      return void (message.type === 'voteAnswer' ? onVoteResponse(at, message) : onPreVoteResponse(at, message))
     default:
       receiveOther(at, message)
   }
 }
 
-function isLeaders(message: RaftMessage): boolean {
+function isSentByLeader(message: RaftMessage): boolean {
   switch (message.type) {
     case 'beginQuorumEpoch':
     case 'endQuorumEpoch':
@@ -236,7 +245,7 @@ function receiveOther(at: Step, message: Other): void {
       // A voter with an old copy of its directory has voted twice in this epoch. The next epoch ends both leaderships.
       if (state.leaderId !== -1 && state.leaderId !== message.from) enterEpoch(at, state.epoch + 1)
       // A leader that can send but not receive would end every round of pre-votes. So a lost leader must answer a request.
-      else if (state.leaderId === -1 && state.follower.lastLeaderId === message.from) askNamedLeader(at, message.from)
+      else if (state.leaderId === -1 && state.follower.lastLeaderId === message.from) fetchFromNamedLeader(at, message.from)
       else becomeFollower(at, message.from)
       return
     case 'endQuorumEpoch':
@@ -246,7 +255,7 @@ function receiveOther(at: Step, message: Other): void {
     case 'fetchRefused':
       return void onFetchRefused(at, message)
     case 'fetchAnswer':
-      return void onFetchAnswer(at, message)
+      return void onFetchResponse(at, message)
     case 'snapshotChunk':
       return void onSnapshotChunk(at, message)
     default:
@@ -276,8 +285,8 @@ function flushed(at: Step, { endOffset, generation }: { readonly endOffset: numb
   if (generation !== log.generation || endOffset <= log.flushedOffset) return
   assert(endOffset <= log.endOffset, `flushed up to ${endOffset}, and the log ends at ${log.endOffset}`)
   log.flushedOffset = endOffset
-  countFlushed(at)
-  tellFlushed(at)
+  commitFlushed(at)
+  reportFlush(at)
 }
 
 function lost(at: Step, { nodeId, why }: { readonly nodeId: number; readonly why: 'refused' | 'restarted' }): void {
@@ -299,8 +308,8 @@ function connected(at: Step, nodeId: number): void {
   state.gone.delete(nodeId)
   if (state.role === 'leader') {
     if (state.voters.some(voter => voter.nodeId === nodeId)) send(at, nodeId, { type: 'beginQuorumEpoch' })
-  } else if (state.role === 'prospective' || (state.role === 'candidate' && state.election.granted.size > 0)) askVoters(at, nodeId)
-  else if (state.leaderId === nodeId) state.follower.askAt = now
+  } else if (state.role === 'prospective' || (state.role === 'candidate' && state.election.granted.size > 0)) requestVotes(at, nodeId)
+  else if (state.leaderId === nodeId) state.follower.nextRequestAt = now
 }
 
 function resignIfStalled(at: Step): void {
@@ -322,11 +331,11 @@ function allowForOwnDelay({ state, now }: Step): void {
 }
 
 /** This process was paused. So the fact that it heard nothing does not mean that the other nodes were silent. */
-function startTimersAnew(at: Step): void {
+function restartTimers(at: Step): void {
   const { state, now } = at
   if (state.leaderId !== -1 && state.role !== 'leader') {
     awaitLeader(at)
-    state.follower.askAt = now
+    state.follower.nextRequestAt = now
   }
   if (state.role === 'leader') state.leader.silenceCountsFrom = now
   state.disk.savingSince = now

@@ -16,7 +16,7 @@ export function progressOf(state: RaftState, o: { readonly nodeId: number; reado
     flushedOffset: 0,
     endOffset: -1,
     lastFetchAt: Number.NEGATIVE_INFINITY,
-    releasedAt: Number.NEGATIVE_INFINITY,
+    respondedAt: Number.NEGATIVE_INFINITY,
     followedAt: Number.NEGATIVE_INFINITY,
     lastCaughtUpAt: Number.NEGATIVE_INFINITY,
     lateness: newLateness(),

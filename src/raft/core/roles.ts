@@ -50,7 +50,7 @@ export function awaitLeader({ state, now }: Step): void {
   state.follower.fetchDeadline = now + stretched(state.fetchTimeoutMs, { delayMs: delayOf(state) })
 }
 
-export function tellLeadership({ state, effects }: Step): void {
+export function emitLeaderChange({ state, effects }: Step): void {
   const { epoch, announced } = state
   const knownId = state.publicEpoch < epoch ? state.election.lingeringLeaderId : state.leaderId
   // A controller with another history would answer this node's requests by metadata that the node does not have.
@@ -73,7 +73,7 @@ export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
   state.follower.lastLeaderId = -1
   state.follower.namedLeaderId = -1
   state.election.lingeringLeaderId = -1
-  state.disk.heldAnswers = []
+  state.disk.heldResponses = []
   state.election.votes.clear()
   state.preferences.epochsWithoutLeader++
   state.preferences.endedRoundFor.clear()
@@ -90,12 +90,12 @@ export function loseLeader(state: RaftState): void {
   }
   state.role = state.isVoter ? 'unattached' : 'observer'
   state.leaderId = -1
-  state.follower.hasAsked = false
+  state.follower.isRequestInFlight = false
   state.follower.wasRepeatedOnHint = false
   state.follower.hasFetched = false
   state.follower.receiving = undefined
   state.follower.fetchDeadline = NEVER
-  state.follower.askAt = state.isVoter ? NEVER : state.lastStepAt
+  state.follower.nextRequestAt = state.isVoter ? NEVER : state.lastStepAt
   state.leader.announceAt = NEVER
   state.leader.watched = undefined
   state.election.resendAt = NEVER
@@ -116,19 +116,19 @@ export function becomeFollower(step: Step, leaderId: number): void {
   state.follower.namedLeaderId = -1
   endElections(state)
   awaitLeader(step)
-  state.follower.askAt = now
+  state.follower.nextRequestAt = now
 }
 
 /**
  * Another node says who leads this epoch. If that leader is believed to be gone, only its own messages count, so it is asked. It would not
  * send any by itself to a voter that was removed and does not know it.
  */
-export function hearOfLeader(step: Step, leaderId: number, from: number): boolean {
+export function learnOfLeader(step: Step, leaderId: number, from: number): boolean {
   const { state } = step
   if (leaderId === -1 || leaderId === state.nodeId || state.leaderId !== -1) return false
   const isLost = state.gone.has(leaderId) || (state.preferences.isLeaderGone && state.follower.lastLeaderId === leaderId)
   if (isLost && from !== leaderId) {
-    askNamedLeader(step, leaderId)
+    fetchFromNamedLeader(step, leaderId)
     return false
   }
   becomeFollower(step, leaderId)
@@ -136,7 +136,7 @@ export function hearOfLeader(step: Step, leaderId: number, from: number): boolea
 }
 
 /** Sends a fetch request that a leader answers at once. */
-export function askNamedLeader(step: Step, leaderId: number): void {
+export function fetchFromNamedLeader(step: Step, leaderId: number): void {
   const { state } = step
   state.follower.namedLeaderId = leaderId
   const { endOffset: fetchOffset, flushedOffset } = state.log

@@ -81,7 +81,7 @@ interface DiskState {
   /** Time at which the last epoch or vote was given to the disk. */
   savingSince: number
   /** Granted votes that are sent when the vote is on disk. */
-  heldAnswers: RaftMessage[]
+  heldResponses: RaftMessage[]
   /** Time since which the disk has had work and has finished none; Infinity while it has none. */
   writingSince: number
   /** Duration of the longest recent write, in milliseconds. It is halved with each write. */
@@ -130,9 +130,9 @@ export interface FollowerState {
   /** Follower: time at which the leader counts as lost. Observer: time at which it looks for another leader. */
   fetchDeadline: number
   /** True while a request to the leader is unanswered. */
-  hasAsked: boolean
+  isRequestInFlight: boolean
   /** Time at which the next request is sent. */
-  askAt: number
+  nextRequestAt: number
   /**
    * True if a hint has already repeated the unanswered request. It does so only once,
    * because each request replaces the one before and restarts its wait for a change.
@@ -141,7 +141,7 @@ export interface FollowerState {
   /** True if the leader has answered in this epoch. */
   hasFetched: boolean
   /** Time of the leader's last answer. Only valid with `hasFetched`. */
-  answeredAt: number
+  lastResponseAt: number
   /** The snapshot that is being received, and its chunks so far. */
   receiving: { readonly snapshot: SnapshotId; readonly chunks: Uint8Array[] } | undefined
   /** The last leader followed in this epoch, even if it is lost now; -1 if there was none. */
@@ -149,7 +149,7 @@ export interface FollowerState {
   /** The node that others named as the leader and that was asked whether it is; -1: none. Its own answer makes it the leader. */
   namedLeaderId: number
   /** Index of the voter that is asked next who leads. */
-  nextToAsk: number
+  nextVoter: number
 }
 
 /** The leader (leading.ts). */
@@ -242,7 +242,7 @@ function newGroups(durable: DurableState): Pick<RaftState, 'disk' | 'election' |
       savedEpoch: durable.epoch,
       savedVotedFor: durable.votedFor,
       savingSince: 0,
-      heldAnswers: [],
+      heldResponses: [],
       writingSince: Number.POSITIVE_INFINITY,
       longWriteMs: 0,
     },
@@ -265,15 +265,15 @@ function newGroups(durable: DurableState): Pick<RaftState, 'disk' | 'election' |
     },
     follower: {
       fetchDeadline: Number.POSITIVE_INFINITY,
-      hasAsked: false,
-      askAt: Number.POSITIVE_INFINITY,
+      isRequestInFlight: false,
+      nextRequestAt: Number.POSITIVE_INFINITY,
       wasRepeatedOnHint: false,
       hasFetched: false,
-      answeredAt: Number.NEGATIVE_INFINITY,
+      lastResponseAt: Number.NEGATIVE_INFINITY,
       receiving: undefined,
       lastLeaderId: -1,
       namedLeaderId: -1,
-      nextToAsk: 0,
+      nextVoter: 0,
     },
     leader: {
       replicas: new Map(),

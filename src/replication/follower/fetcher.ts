@@ -14,17 +14,17 @@ import { FOLLOWER_FETCH_VERSION, type FollowerSettings, type IsrMember, keyOf, t
 import type { CatchUpThrottle } from '../throttle.ts'
 import {
   type FetchResponse,
-  type FollowedCopy,
+  type FollowedReplica,
   type FollowerEffect,
   type FollowerEvent,
   type FollowerState,
   followLeader,
   step,
-  takePromise,
+  takeAck,
 } from './follower.ts'
 
 /** Time for the leader's answer, in addition to the time for which the fetch may wait there. After it, the leader counts as dead. */
-const ANSWER_MS = 5000
+const RESPONSE_TIMEOUT_MS = 5000
 
 type Effect<T extends FollowerEffect['type']> = Extract<FollowerEffect, { type: T }>
 
@@ -34,14 +34,14 @@ export interface FetcherOptions {
   readonly settings: FollowerSettings
   readonly world: ReplicationWorld
   /** Sends the leader the promise of this replica (`takePromise`), soon. */
-  readonly promise: (replica: LocalReplica) => void
+  readonly scheduleAck: (replica: LocalReplica) => void
   readonly fail: (error: Error) => void
   readonly throttle: CatchUpThrottle
   readonly isThrottled: (replica: LocalReplica) => boolean
 }
 
 /** A followed replica as the rules read it, and the timer of its rest. */
-class Copy implements FollowedCopy {
+class ReplicaView implements FollowedReplica {
   readonly replica: LocalReplica
   readonly #world: ReplicationWorld
   readonly #brokerId: () => number
@@ -88,7 +88,7 @@ export class Fetcher {
   readonly #o: FetcherOptions
   readonly #state: FollowerState
   /** By topic id and partition, as `#state` has them. */
-  readonly #copies = new Map<string, Copy>()
+  readonly #views = new Map<string, ReplicaView>()
   /** Settles when all answers so far are processed. */
   #processed: Promise<void> = Promise.resolve()
   #leaderTimer: Timer | undefined
@@ -104,27 +104,27 @@ export class Fetcher {
 
   /** The number of the response that is awaited; undefined if nothing is followed, or if this broker's disk holds the next request back. */
   get awaitedResponse(): number | undefined {
-    const { partitions, underWay, failures } = this.#state
-    return partitions.size > 0 && underWay + failures > 0 ? this.#responseCount : undefined
+    const { partitions, inFlight, failures } = this.#state
+    return partitions.size > 0 && inFlight + failures > 0 ? this.#responseCount : undefined
   }
 
   follow(replica: LocalReplica, leaderEpoch: number): void {
-    this.#copies.get(keyOf(replica))?.timer?.cancel()
-    const copy = new Copy(replica, this.#o)
-    this.#copies.set(keyOf(replica), copy)
-    this.#step({ type: 'followed', copy, leaderEpoch })
+    this.#views.get(keyOf(replica))?.timer?.cancel()
+    const view = new ReplicaView(replica, this.#o)
+    this.#views.set(keyOf(replica), view)
+    this.#step({ type: 'followed', replica: view, leaderEpoch })
   }
 
   unfollow(replica: LocalReplica): void {
-    this.#copies.get(keyOf(replica))?.timer?.cancel()
-    this.#copies.delete(keyOf(replica))
-    this.#step({ type: 'unfollowed', copy: replica })
+    this.#views.get(keyOf(replica))?.timer?.cancel()
+    this.#views.delete(keyOf(replica))
+    this.#step({ type: 'unfollowed', replica })
   }
 
   close(): void {
     this.#closed = true
     this.#leaderTimer?.cancel()
-    for (const { timer } of this.#copies.values()) timer?.cancel()
+    for (const { timer } of this.#views.values()) timer?.cancel()
   }
 
   /** The metadata log says that the leader is live again: it is asked at once. */
@@ -135,12 +135,12 @@ export class Fetcher {
 
   /** Bytes of the replica's log were written or flushed. */
   progressed(replica: LocalReplica): void {
-    this.#step({ type: 'progressed', copy: replica })
+    this.#step({ type: 'progressed', replica })
   }
 
   /** @returns the promise to send now; undefined: nothing may be promised */
-  takePromise(replica: LocalReplica): { leaderEpoch: number; ackableOffset: number } | undefined {
-    return takePromise(this.#state, replica)
+  takeAck(replica: LocalReplica): { leaderEpoch: number; ackableOffset: number } | undefined {
+    return takeAck(this.#state, replica)
   }
 
   /** @param bufferRef  holds the memory of the answer that the event is about */
@@ -161,24 +161,24 @@ export class Fetcher {
       case 'lostLeader':
         logger.log('info', 'lost a leader', { leaderId: this.leaderId, cause: effect.cause })
         return
-      case 'restLeader':
-        this.#leaderTimer = clock.setTimer(effect.ms, () => this.#step({ type: 'leaderRested' }))
+      case 'backOffFromLeader':
+        this.#leaderTimer = clock.setTimer(effect.ms, () => this.#step({ type: 'leaderBackOffEnded' }))
         return
       default:
-        this.#performOn(this.#copies.get(effect.partition.key)!, effect, bufferRef)
+        this.#performOn(this.#views.get(effect.partition.key)!, effect, bufferRef)
     }
   }
 
-  #performOn(copy: Copy, effect: Extract<FollowerEffect, { partition: unknown }>, bufferRef: BufferRef | undefined): void {
-    const { replica } = copy
+  #performOn(view: ReplicaView, effect: Extract<FollowerEffect, { partition: unknown }>, bufferRef: BufferRef | undefined): void {
+    const { replica } = view
     const { log } = replica
     const { partition } = effect
     switch (effect.type) {
-      case 'promise':
-        this.#o.promise(replica)
+      case 'ack':
+        this.#o.scheduleAck(replica)
         return
       case 'append':
-        this.#append(copy, effect, bufferRef)
+        this.#append(view, effect, bufferRef)
         return
       case 'followHighWatermark':
         replica.followHighWatermark(effect.offset)
@@ -186,7 +186,7 @@ export class Fetcher {
       case 'moveLogStart':
         log.setLogStartOffset(effect.offset).then(
           () => this.#step({ type: 'logStartMoved', partition }),
-          (error: Error) => this.#ifOurs(error),
+          (error: Error) => this.#failOnBug(error),
         )
         return
       case 'truncate':
@@ -194,35 +194,35 @@ export class Fetcher {
           const fields = { ...nameOf(replica), logEndOffset: log.logEndOffset, to: effect.offset, leaderEpoch: partition.leaderEpoch }
           this.#env.logger.log('info', 'cut a log to follow its leader', fields)
         }
-        this.#change(copy, effect, () => log.truncateTo(effect.offset))
+        this.#change(view, effect, () => log.truncateTo(effect.offset))
         return
       case 'saveAndTruncate':
-        this.#change(copy, effect, () => this.#saveAndTruncate(replica, effect))
+        this.#change(view, effect, () => this.#saveAndTruncate(replica, effect))
         return
-      case 'beginAnew': {
+      case 'resetLog': {
         const fields = { ...nameOf(replica), logEndOffset: log.logEndOffset, at: effect.offset }
         this.#env.logger.log('warn', 'started a log anew', fields)
-        this.#change(copy, effect, () => log.truncateFullyAndStartAt(effect.offset))
+        this.#change(view, effect, () => log.truncateFullyAndStartAt(effect.offset))
         return
       }
-      case 'askLocalStart':
-        this.#askLocalStart(replica, effect).catch(this.#o.fail)
+      case 'requestLocalStart':
+        this.#requestLocalStart(replica, effect).catch(this.#o.fail)
         return
       case 'beginAtLocalStart': {
         const fields = { ...nameOf(replica), logEndOffset: log.logEndOffset, at: effect.start.localStartOffset }
         this.#env.logger.log('info', 'started a log after the remote records of its leader', fields)
-        this.#change(copy, effect, () => log.tiers.beginAt(effect.start))
+        this.#change(view, effect, () => log.tiers.beginAt(effect.start))
         return
       }
       case 'reportOldLeader':
         this.#report(replica, effect)
         return
-      case 'rest':
-        this.#rest(copy, effect)
+      case 'backOff':
+        this.#backOff(view, effect)
         return
-      case 'holdBack':
-        copy.timer = this.#env.clock.setTimer(effect.ms, () => {
-          this.#step({ type: 'rested', partition, waitMs: copy.isInSync ? 0 : this.#o.throttle.waitMs })
+      case 'throttle':
+        view.timer = this.#env.clock.setTimer(effect.ms, () => {
+          this.#step({ type: 'pauseEnded', partition, waitMs: view.isInSync ? 0 : this.#o.throttle.waitMs })
         })
     }
   }
@@ -231,9 +231,9 @@ export class Fetcher {
 
   #fetch(effect: Effect<'fetch'>): void {
     const { world, settings, fail } = this.#o
-    const answered = world.fetchFrom(this.leaderId, this.#encode(effect), settings.fetchWaitMaxMs + ANSWER_MS)
+    const responded = world.fetchFrom(this.leaderId, this.#encode(effect), settings.fetchWaitMaxMs + RESPONSE_TIMEOUT_MS)
     const before = this.#processed
-    this.#processed = answered
+    this.#processed = responded
       .then(
         async ({ payload, bufferRef }) => {
           this.#responseCount++
@@ -254,7 +254,7 @@ export class Fetcher {
     const { brokerId: replicaId, brokerEpoch: replicaEpoch } = self()
     const topics = new Map<Uuid, RequestIn<typeof Fetch>['topics'][number]['partitions'][number][]>()
     for (const { topicId, partition, leaderEpoch, fetchOffset, lastFetchedEpoch, recentEpochs, logStartOffset } of positions) {
-      const asked = {
+      const position = {
         partition,
         currentLeaderEpoch: leaderEpoch,
         fetchOffset,
@@ -264,8 +264,8 @@ export class Fetcher {
         partitionMaxBytes: settings.fetchMaxBytes,
       }
       const partitions = topics.get(topicId)
-      if (partitions === undefined) topics.set(topicId, [asked])
-      else partitions.push(asked)
+      if (partitions === undefined) topics.set(topicId, [position])
+      else partitions.push(position)
     }
     const forgottenTopics = new Map<Uuid, number[]>()
     for (const { topicId, partition } of forgotten) {
@@ -302,34 +302,34 @@ export class Fetcher {
       this.#step({ type: 'lost', cause: error.message })
       return
     }
-    this.#step({ type: 'answered', request, response }, bufferRef)
-    this.#step({ type: 'answerProcessed' })
+    this.#step({ type: 'responded', request, response }, bufferRef)
+    this.#step({ type: 'responseProcessed' })
   }
 
   // ------------------------------------------------------------------------------------------------------------------------------- the log
 
-  #append(copy: Copy, { partition, answer }: Effect<'append'>, bufferRef: BufferRef | undefined): void {
-    const { replica } = copy
+  #append(view: ReplicaView, { partition, response }: Effect<'append'>, bufferRef: BufferRef | undefined): void {
+    const { replica } = view
     const { throttle, isThrottled } = this.#o
-    const records = answer.records as Buffer
+    const records = response.records as Buffer
     try {
       replica.appendAsFollower(records, partition.leaderEpoch, bufferRef)
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
-      this.#step({ type: 'appended', partition, answer, waitMs: 0, error })
+      this.#step({ type: 'appended', partition, response, waitMs: 0, error })
       return
     }
     let waitMs = 0
-    if (isThrottled(replica) && !copy.isInSync) {
+    if (isThrottled(replica) && !view.isInSync) {
       throttle.took(records.length)
       waitMs = throttle.waitMs
     }
-    this.#step({ type: 'appended', partition, answer, waitMs })
+    this.#step({ type: 'appended', partition, response, waitMs })
   }
 
   /** The partition rests while its log is changed. */
-  #change(copy: Copy, effect: Extract<FollowerEffect, { partition: unknown }>, change: () => Promise<void>): void {
-    const { replica } = copy
+  #change(view: ReplicaView, effect: Extract<FollowerEffect, { partition: unknown }>, change: () => Promise<void>): void {
+    const { replica } = view
     const { partition } = effect
     const done = change()
     replica.changing = done.catch(() => {})
@@ -340,7 +340,7 @@ export class Fetcher {
       },
       (error: Error) => {
         if (isFullDisk(error)) this.#step({ type: 'truncationRefused', partition, cause: error.message })
-        else this.#ifOurs(error)
+        else this.#failOnBug(error)
       },
     )
   }
@@ -356,11 +356,11 @@ export class Fetcher {
   }
 
   /** Until this broker knows that the topic has tiered storage, its log would drop the remote records again. */
-  async #askLocalStart({ topicId, partition: index, log }: LocalReplica, { partition }: Effect<'askLocalStart'>): Promise<void> {
+  async #requestLocalStart({ topicId, partition: index, log }: LocalReplica, { partition }: Effect<'requestLocalStart'>): Promise<void> {
     const isEmpty = log.localStartOffset === log.logEndOffset
-    const question = { topicId, partition: index, leaderEpoch: partition.leaderEpoch, isEmpty }
-    const start = await this.#o.world.localStartOf?.(this.leaderId, question)
-    this.#step({ type: 'localStartAnswered', partition, start: log.config.tiering === undefined ? undefined : start })
+    const request = { topicId, partition: index, leaderEpoch: partition.leaderEpoch, isEmpty }
+    const start = await this.#o.world.localStartOf?.(this.leaderId, request)
+    this.#step({ type: 'localStartReceived', partition, start: log.config.tiering === undefined ? undefined : start })
   }
 
   #report(replica: LocalReplica, { partition, endOffset, isFirst }: Effect<'reportOldLeader'>): void {
@@ -375,16 +375,16 @@ export class Fetcher {
     )
   }
 
-  #rest(copy: Copy, { partition, ms, cause, isExpected }: Effect<'rest'>): void {
+  #backOff(view: ReplicaView, { partition, ms, cause, isExpected }: Effect<'backOff'>): void {
     if (cause !== undefined) {
-      const fields = { ...nameOf(copy.replica), leaderId: this.leaderId, cause }
+      const fields = { ...nameOf(view.replica), leaderId: this.leaderId, cause }
       this.#env.logger.log(isExpected ? 'debug' : 'warn', 'could not follow', fields)
     }
-    copy.timer = this.#env.clock.setTimer(ms, () => this.#step({ type: 'rested', partition, waitMs: 0 }))
+    view.timer = this.#env.clock.setTimer(ms, () => this.#step({ type: 'pauseEnded', partition, waitMs: 0 }))
   }
 
   /** Stops the node if the error is a bug. The log itself reports all others: it is closed, or its disk failed. */
-  #ifOurs(error: Error): void {
+  #failOnBug(error: Error): void {
     if (error.name === 'AssertionError') this.#o.fail(error)
   }
 }

@@ -3,8 +3,8 @@ import type { Env } from '../../env/env.ts'
 import type { Following, LocalReplica } from '../local-replica.ts'
 import type { FollowerSettings, IsrMember, ReplicationWorld } from '../replication-world.ts'
 import type { CatchUpThrottle } from '../throttle.ts'
+import { encodeAcks, MAX_ACKS, type PartitionAck, TurnBatcher } from './acks.ts'
 import { Fetcher } from './fetcher.ts'
-import { encodePromises, Gathering, MAX_PROMISES, type PartitionPromise } from './promises.ts'
 
 interface Options {
   readonly world: ReplicationWorld
@@ -22,13 +22,13 @@ export class FollowedLeaders {
   readonly #o: Options
   readonly #fetchers = new Map<number, Fetcher>()
   readonly #fetcherOf = new Map<LocalReplica, Fetcher>()
-  readonly #promises: Gathering<LocalReplica>
+  readonly #acks: TurnBatcher<LocalReplica>
   #closed = false
 
   constructor(env: Env, o: Options) {
     this.#env = env
     this.#o = o
-    this.#promises = new Gathering(env.clock, (leaderId, replicas) => this.#promise(leaderId, replicas))
+    this.#acks = new TurnBatcher(env.clock, (leaderId, replicas) => this.#sendAcks(leaderId, replicas))
   }
 
   follow(replica: LocalReplica, { leaderId, leaderEpoch }: Following): void {
@@ -50,7 +50,7 @@ export class FollowedLeaders {
   /** Repeats the replica's promise: it may have been lost, which nothing shows while the replica is in the in-sync set. */
   outOfSync(replica: LocalReplica): void {
     const leaderId = this.#fetcherOf.get(replica)?.leaderId
-    if (leaderId !== undefined) this.#promises.add(leaderId, replica)
+    if (leaderId !== undefined) this.#acks.add(leaderId, replica)
   }
 
   /** The metadata log says that the broker is live. */
@@ -70,23 +70,22 @@ export class FollowedLeaders {
   #fetcherFor(leaderId: number): Fetcher {
     let fetcher = this.#fetchers.get(leaderId)
     if (fetcher === undefined) {
-      const promise = (replica: LocalReplica) => this.#promises.add(leaderId, replica)
-      fetcher = new Fetcher(this.#env, { ...this.#o, leaderId, promise })
+      const scheduleAck = (replica: LocalReplica) => this.#acks.add(leaderId, replica)
+      fetcher = new Fetcher(this.#env, { ...this.#o, leaderId, scheduleAck })
       this.#fetchers.set(leaderId, fetcher)
     }
     return fetcher
   }
 
-  #promise(leaderId: number, replicas: ReadonlySet<LocalReplica>): void {
+  #sendAcks(leaderId: number, replicas: ReadonlySet<LocalReplica>): void {
     if (this.#closed) return
-    const promises: PartitionPromise[] = []
+    const acks: PartitionAck[] = []
     for (const replica of replicas) {
       const fetcher = this.#fetcherOf.get(replica)
-      const promise = fetcher?.leaderId === leaderId ? fetcher.takePromise(replica) : undefined
-      if (promise !== undefined) promises.push({ topicId: replica.topicId, partition: replica.partition, ...promise })
+      const ack = fetcher?.leaderId === leaderId ? fetcher.takeAck(replica) : undefined
+      if (ack !== undefined) acks.push({ topicId: replica.topicId, partition: replica.partition, ...ack })
     }
     const { brokerEpoch } = this.#o.self()
-    for (let i = 0; i < promises.length; i += MAX_PROMISES)
-      this.#o.world.sendPromise(leaderId, [encodePromises(brokerEpoch, promises.slice(i, i + MAX_PROMISES))])
+    for (let i = 0; i < acks.length; i += MAX_ACKS) this.#o.world.sendAcks(leaderId, [encodeAcks(brokerEpoch, acks.slice(i, i + MAX_ACKS))])
   }
 }

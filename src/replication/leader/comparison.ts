@@ -25,7 +25,7 @@ export class LogComparison {
   #witnesses: Witnesses | undefined
   #waitForWitness: Timer | undefined
   /** The witnesses of this leadership that have a longer log, and how far the hand-over to each has got. */
-  readonly #successors = new Map<number, 'fenced' | 'asked' | 'refused'>()
+  readonly #successors = new Map<number, 'fenced' | 'requested' | 'refused'>()
   #search: LongestLogSearch | undefined
 
   constructor(replica: LocalReplica, world: ReplicaWorld, o: { readonly isDoubted?: boolean }) {
@@ -110,12 +110,12 @@ export class LogComparison {
     if (leader === undefined || (this.#successors.get(brokerId) ?? 'fenced') !== 'fenced') return
     replica.followerIsAhead()
     const isLive = leader.followers.get(brokerId)?.isLive === true
-    this.#successors.set(brokerId, isLive ? 'asked' : 'fenced')
+    this.#successors.set(brokerId, isLive ? 'requested' : 'fenced')
     if (!isLive) return
     void (this.mayYieldTo(brokerId) ? this.#world.yieldsTo(replica, brokerId) : Promise.resolve(false)).then(isAgreed => {
       if (isAgreed || replica.leader !== leader) return
       this.#successors.set(brokerId, 'refused')
-      for (const watch of [...replica.followerWatches]) watch.disturbed()
+      for (const watch of [...replica.followerWatches]) watch.roleChanged()
     })
   }
 

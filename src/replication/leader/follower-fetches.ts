@@ -20,13 +20,13 @@ import type { Uuid } from '../../util/uuid.ts'
 import type { FollowerWatch, LocalReplica } from '../local-replica.ts'
 import { FOLLOWER_FETCH_VERSION, type FollowerPeer } from '../replication-world.ts'
 import type { CatchUpThrottle } from '../throttle.ts'
-import { type FollowerPace, newPace, noteAnswer, noteRequest } from './follower-pace.ts'
+import { type FollowerPace, newPace, noteRequest, noteResponse } from './follower-pace.ts'
 import {
   beginSession,
   type FetchedPartition,
   type FetchRequest,
   type FollowerSession,
-  type PartitionAnswer,
+  type PartitionResponse,
   type SessionEffect,
   type SessionEvent,
   type SessionWorld,
@@ -35,7 +35,7 @@ import {
 
 type Effect<T extends SessionEffect['type']> = Extract<SessionEffect, { type: T }>
 
-export interface FollowerAnswer {
+export interface FollowerResponse {
   readonly chunks: readonly Uint8Array[]
   /** Must be called when the chunks are no longer used. */
   readonly sent: () => void
@@ -66,7 +66,7 @@ export class FollowerFetches {
     this.#o = o
     this.#memory = new ReadMemory(env)
     this.#world = {
-      copyOf: replicaOf,
+      replicaOf,
       leaderEpochOf: (topicId, partition) => image().topicsById.get(topicId)?.partitions[partition]?.leaderEpoch,
       isThrottled: (topicId, partition) => {
         const replica = replicaOf(topicId, partition)
@@ -77,7 +77,7 @@ export class FollowerFetches {
   }
 
   /** @throws ProtocolError the sender is no follower of ours · KafkaError NOT_LEADER_OR_FOLLOWER nothing is led here any more */
-  async answer(payload: Buffer, peer: FollowerPeer): Promise<FollowerAnswer> {
+  async handle(payload: Buffer, peer: FollowerPeer): Promise<FollowerResponse> {
     if (this.#closed) throw new KafkaError(NOT_LEADER_OR_FOLLOWER, 'The broker is closing')
     if (payload.length < 2 || payload.readInt16BE(0) !== FOLLOWER_FETCH_VERSION) throw new ProtocolError('a fetch of an unknown version')
     const request = Fetch.req(FOLLOWER_FETCH_VERSION).decode(payload, 2, payload.length) as FetchRequest
@@ -90,9 +90,9 @@ export class FollowerFetches {
     this.paces.set(replicaId, pace)
     noteRequest(pace, this.#env.clock.now())
     try {
-      return await session.answer(request)
+      return await session.handle(request)
     } finally {
-      noteAnswer(pace, this.#env.clock.now())
+      noteResponse(pace, this.#env.clock.now())
     }
   }
 
@@ -135,7 +135,7 @@ export class FollowerFetches {
 
 /** A request that has no answer yet. */
 interface Reply {
-  readonly resolve: (answer: FollowerAnswer) => void
+  readonly resolve: (response: FollowerResponse) => void
   readonly reject: (error: unknown) => void
   /** Hold the memory of the records that were read for it. */
   readonly bufferRefs: Releasable[]
@@ -153,7 +153,7 @@ class Session {
   readonly #events: SessionEvent[] = []
   #isStepping = false
   #waitTimer: Timer | undefined
-  #holdTimer: Timer | undefined
+  #throttleTimer: Timer | undefined
   stopListening: () => void = () => {}
 
   constructor(env: Env, o: { state: FollowerSession; memory: ReadMemory; replicaOf: Options['replicaOf'] }) {
@@ -164,22 +164,22 @@ class Session {
   }
 
   /** The request before this one is answered first, about the partitions as it named them. */
-  answer(request: FetchRequest): Promise<FollowerAnswer> {
+  handle(request: FetchRequest): Promise<FollowerResponse> {
     this.step({ type: 'released' })
     this.step({ type: 'requested', forgotten: request.forgottenTopicsData })
     for (const { topicId, partitions } of request.topics) {
-      for (const position of partitions) this.step({ type: 'named', topicId, position })
+      for (const position of partitions) this.step({ type: 'listed', topicId, position })
     }
     return new Promise((resolve, reject) => {
       const { maxWaitMs, minBytes, maxBytes } = request
       this.#replies.set(this.state.requestCount, { resolve, reject, bufferRefs: [] })
-      this.step({ type: 'asked', maxWaitMs, minBytes, maxBytes })
+      this.step({ type: 'requestEnded', maxWaitMs, minBytes, maxBytes })
     })
   }
 
   close(): void {
     this.stopListening()
-    this.#holdTimer?.cancel()
+    this.#throttleTimer?.cancel()
     this.step({ type: 'closed' })
   }
 
@@ -209,8 +209,8 @@ class Session {
       case 'endWait':
         this.#waitTimer?.cancel()
         break
-      case 'hold':
-        this.#holdTimer = clock.setTimer(effect.ms, () => this.step({ type: 'held' }))
+      case 'throttle':
+        this.#throttleTimer = clock.setTimer(effect.ms, () => this.step({ type: 'throttleEnded' }))
         break
       case 'watch':
         this.#watch(effect.partition)
@@ -219,13 +219,13 @@ class Session {
         this.#watches.get(effect.partition)?.end()
         this.#watches.delete(effect.partition)
         break
-      case 'note':
-        this.#note(effect.partition)
+      case 'recordFetch':
+        this.#recordFetch(effect.partition)
         break
       case 'yield':
         this.#watches.get(effect.partition)!.replica.comparison.yieldTo(this.state.followerId)
         break
-      case 'measure':
+      case 'reportLogEnd':
         this.#watches.get(effect.partition)!.replica.comparison.search?.heard(this.state.followerId, effect.partition.position)
         break
       case 'read':
@@ -241,19 +241,19 @@ class Session {
     this.#watches.set(partition, new Watch({ replica, session: this, partition }))
   }
 
-  #note(partition: FetchedPartition): void {
+  #recordFetch(partition: FetchedPartition): void {
     const { followerId: brokerId, brokerEpoch } = this.state
     const { fetchOffset, logStartOffset } = partition.position
     const isAccepted = this.#watches.get(partition)!.replica.followerFetched({ brokerId, brokerEpoch, fetchOffset, logStartOffset })
-    this.step({ type: 'noted', partition, isAccepted })
+    this.step({ type: 'fetchRecorded', partition, isAccepted })
   }
 
-  #read({ answer, partition, maxBytes, minOneBatch }: Effect<'read'>): void {
+  #read({ response, partition, maxBytes, minOneBatch }: Effect<'read'>): void {
     const { position } = partition
     const { replica } = this.#watches.get(partition)!
     const { log } = replica
-    const { bufferRefs, reject } = this.#replies.get(answer.request)!
-    const done = (result: readonly Buffer[] | number) => this.step({ type: 'read', answer, partition, position, copy: replica, result })
+    const { bufferRefs, reject } = this.#replies.get(response.request)!
+    const done = (result: readonly Buffer[] | number) => this.step({ type: 'read', response, partition, position, replica, result })
     const take = (slice: { chunks: readonly Buffer[]; bufferRefs?: readonly Releasable[] | undefined }) => {
       for (const bufferRef of slice.bufferRefs ?? []) bufferRefs.push(bufferRef)
       done(slice.chunks)
@@ -277,11 +277,11 @@ class Session {
     }
   }
 
-  #send({ answer }: Effect<'send'>): void {
-    const { resolve, bufferRefs } = this.#replies.get(answer.request)!
-    this.#replies.delete(answer.request)
+  #send({ response }: Effect<'send'>): void {
+    const { resolve, bufferRefs } = this.#replies.get(response.request)!
+    this.#replies.delete(response.request)
     resolve(
-      encode({ errorCode: NONE, sessionId: this.state.id, answers: answer.partitions }, () => {
+      encode({ errorCode: NONE, sessionId: this.state.id, results: response.partitions }, () => {
         for (const bufferRef of bufferRefs) bufferRef.release()
       }),
     )
@@ -317,7 +317,7 @@ class Watch implements FollowerWatch {
     this.#session.step({ type: 'logStartMoved', partition: this.#partition })
   }
 
-  disturbed(): void {
+  roleChanged(): void {
     this.#session.step({ type: 'roleChanged', partition: this.#partition })
   }
 
@@ -327,14 +327,14 @@ class Watch implements FollowerWatch {
 }
 
 function encode(
-  o: { errorCode: number; sessionId?: number; answers?: ReadonlyMap<FetchedPartition, PartitionAnswer> },
+  o: { errorCode: number; sessionId?: number; results?: ReadonlyMap<FetchedPartition, PartitionResponse> },
   sent: () => void = () => {},
-): FollowerAnswer {
-  const topics = new Map<Uuid, PartitionAnswer[]>()
-  for (const [{ topicId }, answer] of o.answers ?? []) {
+): FollowerResponse {
+  const topics = new Map<Uuid, PartitionResponse[]>()
+  for (const [{ topicId }, response] of o.results ?? []) {
     const partitions = topics.get(topicId)
-    if (partitions === undefined) topics.set(topicId, [answer])
-    else partitions.push(answer)
+    if (partitions === undefined) topics.set(topicId, [response])
+    else partitions.push(response)
   }
   const w = new Writer()
   const responses = [...topics].map(([topicId, partitions]) => ({ topicId, partitions }))

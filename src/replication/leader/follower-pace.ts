@@ -8,28 +8,28 @@ export interface FollowerPace {
   /** Requests that wait for an answer. */
   waitingCount: number
   /** Time of the last answer; undefined before the first. */
-  answeredMs: number | undefined
+  lastResponseMs: number | undefined
   /** Times from an answer to the next request, the oldest first. */
   readonly roundTripsMs: number[]
 }
 
 export function newPace(): FollowerPace {
-  return { waitingCount: 0, answeredMs: undefined, roundTripsMs: [] }
+  return { waitingCount: 0, lastResponseMs: undefined, roundTripsMs: [] }
 }
 
 export function noteRequest(pace: FollowerPace, now: number): void {
-  if (pace.waitingCount++ > 0 || pace.answeredMs === undefined) return
-  if (pace.roundTripsMs.push(now - pace.answeredMs) > KEPT_ROUND_TRIPS) pace.roundTripsMs.shift()
+  if (pace.waitingCount++ > 0 || pace.lastResponseMs === undefined) return
+  if (pace.roundTripsMs.push(now - pace.lastResponseMs) > KEPT_ROUND_TRIPS) pace.roundTripsMs.shift()
 }
 
-export function noteAnswer(pace: FollowerPace, now: number): void {
+export function noteResponse(pace: FollowerPace, now: number): void {
   pace.waitingCount--
-  pace.answeredMs = now
+  pace.lastResponseMs = now
 }
 
 /** The time for which the follower could have fetched, and has not. */
-export function silentMsOf({ waitingCount, answeredMs = Number.NEGATIVE_INFINITY }: FollowerPace, now: number): number {
-  return waitingCount > 0 ? 0 : now - answeredMs
+export function silentMsOf({ waitingCount, lastResponseMs = Number.NEGATIVE_INFINITY }: FollowerPace, now: number): number {
+  return waitingCount > 0 ? 0 : now - lastResponseMs
 }
 
 /** 0 until enough round trips are known. */

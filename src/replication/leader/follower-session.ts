@@ -26,7 +26,7 @@ import { keyOf } from '../replication-world.ts'
 import type { LogComparison } from './comparison.ts'
 
 export type FetchRequest = RequestOf<typeof Fetch>
-export type PartitionAnswer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+export type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 /** Where the follower's log ends, and under which epochs. */
 type FetchPosition = FetchRequest['topics'][number]['partitions'][number]
 
@@ -35,10 +35,10 @@ type FetchPosition = FetchRequest['topics'][number]['partitions'][number]
  * there (src/util/buffer-pool.ts), and is still in the processor's caches when it is. A follower gets one answer in a round trip, so one
  * that is far away needs larger ones: it raises `replica.fetch.max.bytes`, and that size counts instead.
  */
-const ANSWER_BYTES = 1024 * 1024
+const RESPONSE_BYTES = 1024 * 1024
 
 /** This broker's copy of a partition, as the rules read it. They change it through effects only. */
-export interface LedCopy {
+export interface LedReplica {
   /** Undefined: this broker does not lead the partition. */
   readonly leader:
     | {
@@ -62,7 +62,7 @@ export interface LedCopy {
 /** The rest of the broker, as the rules read it. */
 export interface SessionWorld {
   /** Undefined: the log is not open. */
-  copyOf(topicId: Uuid, partition: number): LedCopy | undefined
+  replicaOf(topicId: Uuid, partition: number): LedReplica | undefined
   /** The partition's leader epoch in the metadata log, as far as it is applied here; undefined: no such partition. */
   leaderEpochOf(topicId: Uuid, partition: number): number | undefined
   isThrottled(topicId: Uuid, partition: number): boolean
@@ -89,9 +89,9 @@ export interface FetchedPartition {
   position: FetchPosition
   logCheck: LogCheck
   /** The copy that the session watches. */
-  copy: LedCopy | undefined
+  replica: LedReplica | undefined
   /** Number of the session's last request that named the partition. */
-  namedIn: number
+  listedIn: number
   /** The last high watermark that was sent to the follower in this leader epoch; -1: none, or an error was sent since. */
   sentHighWatermark: number
   sentLogStartOffset: number
@@ -101,7 +101,7 @@ export interface FetchedPartition {
 }
 
 /** An answer whose records are being read. */
-export interface PendingAnswer {
+export interface PendingResponse {
   readonly request: number
   readonly maxBytes: number
   totalBytes: number
@@ -112,7 +112,7 @@ export interface PendingAnswer {
   readonly reservedBytes: number
   /** The records that are being read count against the throttle. */
   isThrottled: boolean
-  readonly partitions: Map<FetchedPartition, PartitionAnswer>
+  readonly partitions: Map<FetchedPartition, PartitionResponse>
 }
 
 export interface FollowerSession {
@@ -131,13 +131,13 @@ export interface FollowerSession {
   readonly stale: Set<FetchedPartition>
   readonly pending: Set<FetchedPartition>
   /** Partitions that would get more records than the throttle allows. */
-  readonly heldBack: Set<FetchedPartition>
+  readonly throttled: Set<FetchedPartition>
   /** Partitions whose in-sync set has changed, and lacks the follower. Its next request counts as a fetch of them, named or not. */
   readonly outOfSync: Set<FetchedPartition>
   /** The request that waits for something to tell. */
   waiting: { readonly minBytes: number; readonly maxBytes: number } | undefined
   isTurnAwaited: boolean
-  isHolding: boolean
+  isThrottleTimerSet: boolean
   isClosed: boolean
 }
 
@@ -147,22 +147,22 @@ export type SessionEvent =
   /** The next request begins, with the partitions that it removes. */
   | { readonly type: 'requested'; readonly forgotten: FetchRequest['forgottenTopicsData'] }
   /** The request adds or moves a partition. */
-  | { readonly type: 'named'; readonly topicId: Uuid; readonly position: FetchPosition }
+  | { readonly type: 'listed'; readonly topicId: Uuid; readonly position: FetchPosition }
   /** The request is complete, and wants its answer. */
-  | { readonly type: 'asked'; readonly maxWaitMs: number; readonly minBytes: number; readonly maxBytes: number }
+  | { readonly type: 'requestEnded'; readonly maxWaitMs: number; readonly minBytes: number; readonly maxBytes: number }
   /** All events that came together have been passed in. */
   | { readonly type: 'turnEnded' }
   | { readonly type: 'waited' }
-  | { readonly type: 'held' }
+  | { readonly type: 'throttleEnded' }
   /** The leader's rules took note of a good fetch, or rejected it because of a newer registration of the follower. */
-  | { readonly type: 'noted'; readonly partition: FetchedPartition; readonly isAccepted: boolean }
+  | { readonly type: 'fetchRecorded'; readonly partition: FetchedPartition; readonly isAccepted: boolean }
   | {
       readonly type: 'read'
-      readonly answer: PendingAnswer
+      readonly response: PendingResponse
       readonly partition: FetchedPartition
       /** As they were when the read was begun. */
       readonly position: FetchPosition
-      readonly copy: LedCopy
+      readonly replica: LedReplica
       /** An error code instead of records. */
       readonly result: readonly Buffer[] | number
     }
@@ -187,25 +187,25 @@ export type SessionEffect =
   | { readonly type: 'wait'; readonly ms: number }
   | { readonly type: 'endWait' }
   /** `held` is due after this time. */
-  | { readonly type: 'hold'; readonly ms: number }
+  | { readonly type: 'throttle'; readonly ms: number }
   /** The events of this partition's copy are wanted from now on, instead of those of an earlier copy. */
   | { readonly type: 'watch'; readonly partition: FetchedPartition }
   | { readonly type: 'unwatch'; readonly partition: FetchedPartition }
   /** The leader's rules are to hear of a good fetch; `noted` is due. */
-  | { readonly type: 'note'; readonly partition: FetchedPartition }
+  | { readonly type: 'recordFetch'; readonly partition: FetchedPartition }
   /** The follower is to lead. Its fetch waits until the leadership ends, or the controller refuses. */
   | { readonly type: 'yield'; readonly partition: FetchedPartition }
   /** The search is to hear where the follower's log ends. Its fetch waits until the search is over. */
-  | { readonly type: 'measure'; readonly partition: FetchedPartition }
+  | { readonly type: 'reportLogEnd'; readonly partition: FetchedPartition }
   /** `read` is due. @param minOneBatch  the first batch is read even if it is larger */
   | {
       readonly type: 'read'
-      readonly answer: PendingAnswer
+      readonly response: PendingResponse
       readonly partition: FetchedPartition
       readonly maxBytes: number
       readonly minOneBatch: boolean
     }
-  | { readonly type: 'send'; readonly answer: PendingAnswer }
+  | { readonly type: 'send'; readonly response: PendingResponse }
 
 /** One call of `step`: the session, and the effects so far. */
 interface Step {
@@ -224,11 +224,11 @@ export function beginSession(o: Pick<FollowerSession, 'id' | 'followerId' | 'bro
     ready: new Set(),
     stale: new Set(),
     pending: new Set(),
-    heldBack: new Set(),
+    throttled: new Set(),
     outOfSync: new Set(),
     waiting: undefined,
     isTurnAwaited: false,
-    isHolding: false,
+    isThrottleTimerSet: false,
     isClosed: false,
   }
 }
@@ -247,35 +247,35 @@ export function step(session: FollowerSession, event: SessionEvent): readonly Se
     case 'requested':
       beginRequest(at, event.forgotten)
       break
-    case 'named': {
+    case 'listed': {
       const partition = partitionAt(session, event.topicId, event.position)
-      partition.namedIn = session.requestCount
-      judge(at, partition)
+      partition.listedIn = session.requestCount
+      validate(at, partition)
       break
     }
-    case 'asked':
-      ask(at, event)
+    case 'requestEnded':
+      respondOrPark(at, event)
       break
     case 'turnEnded':
       session.isTurnAwaited = false
-      if (isWorthAnswering(session)) release(at)
+      if (isReadyToRespond(session)) release(at)
       break
-    case 'held':
-      endHold(at)
+    case 'throttleEnded':
+      endThrottle(at)
       break
-    case 'noted':
+    case 'fetchRecorded':
       noteFetch(at, event.partition, event.isAccepted)
       break
     case 'read':
       takeRead(at, event)
-      fill(at, event.answer)
+      fill(at, event.response)
       break
     case 'metadataMoved':
-      for (const partition of [...session.pending]) judge(at, partition)
+      for (const partition of [...session.pending]) validate(at, partition)
       break
     case 'opened': {
       const partition = session.partitions.get(keyOf(event))
-      if (partition !== undefined && session.pending.has(partition)) judge(at, partition)
+      if (partition !== undefined && session.pending.has(partition)) validate(at, partition)
       break
     }
     case 'written':
@@ -287,13 +287,13 @@ export function step(session: FollowerSession, event: SessionEvent): readonly Se
       makeReady(at, event.partition)
       break
     case 'roleChanged':
-      judge(at, event.partition)
+      validate(at, event.partition)
       break
     case 'replicasChanged': {
-      const { copy, logCheck } = event.partition
-      const isReplica = copy?.leader?.followers.has(session.followerId) === true
-      if (isReplica ? logCheck === 'pending' : logCheck === 'good') judge(at, event.partition)
-      if (isReplica && !copy.leader.isr.includes(session.followerId)) session.outOfSync.add(event.partition)
+      const { replica, logCheck } = event.partition
+      const isReplica = replica?.leader?.followers.has(session.followerId) === true
+      if (isReplica ? logCheck === 'pending' : logCheck === 'good') validate(at, event.partition)
+      if (isReplica && !replica.leader.isr.includes(session.followerId)) session.outOfSync.add(event.partition)
       break
     }
     case 'closed':
@@ -328,8 +328,8 @@ function partitionAt(session: FollowerSession, topicId: Uuid, position: FetchPos
     partition: position.partition,
     position,
     logCheck: 'pending',
-    copy: undefined,
-    namedIn: 0,
+    replica: undefined,
+    listedIn: 0,
     sentHighWatermark: -1,
     sentLogStartOffset: -1,
     isAtEnd: false,
@@ -344,31 +344,31 @@ function forget(at: Step, key: string): void {
   const partition = session.partitions.get(key)
   if (partition === undefined) return
   session.partitions.delete(key)
-  for (const set of [session.ready, session.stale, session.pending, session.heldBack, session.outOfSync]) set.delete(partition)
+  for (const set of [session.ready, session.stale, session.pending, session.throttled, session.outOfSync]) set.delete(partition)
   unwatch(at, partition)
 }
 
 function unwatch({ effects }: Step, partition: FetchedPartition): void {
-  if (partition.copy !== undefined) effects.push({ type: 'unwatch', partition })
-  partition.copy = undefined
+  if (partition.replica !== undefined) effects.push({ type: 'unwatch', partition })
+  partition.replica = undefined
 }
 
 /** Compares the follower's position with the log: its leader epoch, where the logs diverge, the log's bounds. */
-function judge(at: Step, partition: FetchedPartition): void {
+function validate(at: Step, partition: FetchedPartition): void {
   const { session, effects } = at
   const { topicId, position } = partition
-  const copy = session.world.copyOf(topicId, position.partition)
-  if (copy !== partition.copy) {
+  const replica = session.world.replicaOf(topicId, position.partition)
+  if (replica !== partition.replica) {
     unwatch(at, partition)
-    partition.copy = copy
-    if (copy !== undefined) effects.push({ type: 'watch', partition })
+    partition.replica = replica
+    if (replica !== undefined) effects.push({ type: 'watch', partition })
   }
   const logCheck = checkLog(session, partition)
-  if (copy?.comparison?.search !== undefined && position.currentLeaderEpoch === copy.leader?.leaderEpoch) {
+  if (replica?.comparison?.search !== undefined && position.currentLeaderEpoch === replica.leader?.leaderEpoch) {
     setLogCheck(at, partition, 'pending')
-    effects.push({ type: 'measure', partition })
-  } else if (logCheck === 'good') effects.push({ type: 'note', partition })
-  else if (hasMore(partition, logCheck) && copy?.comparison?.mayYieldTo(session.followerId) === true) {
+    effects.push({ type: 'reportLogEnd', partition })
+  } else if (logCheck === 'good') effects.push({ type: 'recordFetch', partition })
+  else if (hasMore(partition, logCheck) && replica?.comparison?.mayYieldTo(session.followerId) === true) {
     // The follower would cut these records. They may be acknowledged, although it crashed before it stored that high watermark.
     setLogCheck(at, partition, 'pending')
     effects.push({ type: 'yield', partition })
@@ -376,21 +376,21 @@ function judge(at: Step, partition: FetchedPartition): void {
 }
 
 /** True if the follower's log goes on after the end of this one. */
-function hasMore({ copy, position }: FetchedPartition, logCheck: LogCheck): boolean {
+function hasMore({ replica, position }: FetchedPartition, logCheck: LogCheck): boolean {
   const divergesAt = typeof logCheck === 'object' && 'endOffset' in logCheck ? logCheck.endOffset : -1
-  return divergesAt === copy?.log.logEndOffset && position.fetchOffset > divergesAt
+  return divergesAt === replica?.log.logEndOffset && position.fetchOffset > divergesAt
 }
 
-function checkLog({ world, followerId }: FollowerSession, { topicId, position, copy, logCheck }: FetchedPartition): LogCheck {
+function checkLog({ world, followerId }: FollowerSession, { topicId, position, replica, logCheck }: FetchedPartition): LogCheck {
   const { currentLeaderEpoch, lastFetchedEpoch, fetchOffset } = position
-  const leader = copy?.leader
-  if (copy === undefined || leader === undefined || currentLeaderEpoch > leader.leaderEpoch) {
+  const leader = replica?.leader
+  if (replica === undefined || leader === undefined || currentLeaderEpoch > leader.leaderEpoch) {
     // A follower that knows as much of the metadata log as this broker, or more, waits until this broker leads.
     const leaderEpoch = world.leaderEpochOf(topicId, position.partition)
     const isBehind = leaderEpoch !== undefined && currentLeaderEpoch < leaderEpoch
     return isBehind ? { errorCode: NOT_LEADER_OR_FOLLOWER, logStartOffset: -1 } : 'pending'
   }
-  const { log } = copy
+  const { log } = replica
   const refused = (errorCode: number): LogCheck => ({ errorCode, logStartOffset: log.logStartOffset })
   if (currentLeaderEpoch < leader.leaderEpoch) return refused(FENCED_LEADER_EPOCH)
   if (lastFetchedEpoch >= 0 && fetchOffset >= log.logStartOffset) {
@@ -406,9 +406,9 @@ function checkLog({ world, followerId }: FollowerSession, { topicId, position, c
 }
 
 function noteFetch(at: Step, partition: FetchedPartition, isAccepted: boolean): void {
-  const { position, copy } = partition
-  if (copy === undefined) return
-  const { log } = copy
+  const { position, replica } = partition
+  if (replica === undefined) return
+  const { log } = replica
   if (!isAccepted) {
     setLogCheck(at, partition, { errorCode: STALE_BROKER_EPOCH, logStartOffset: log.logStartOffset })
     return
@@ -428,17 +428,17 @@ function setLogCheck(at: Step, partition: FetchedPartition, logCheck: LogCheck):
   if (logCheck === 'good' && hasNewOffsets(partition)) stale.add(partition)
 }
 
-function hasRecords({ position, copy }: FetchedPartition): boolean {
-  return copy !== undefined && position.fetchOffset < copy.log.writtenOffset
+function hasRecords({ position, replica }: FetchedPartition): boolean {
+  return replica !== undefined && position.fetchOffset < replica.log.writtenOffset
 }
 
-function hasNewOffsets({ copy, sentHighWatermark, sentLogStartOffset }: FetchedPartition): boolean {
-  return copy?.leader?.highWatermark !== sentHighWatermark || copy.log.logStartOffset !== sentLogStartOffset
+function hasNewOffsets({ replica, sentHighWatermark, sentLogStartOffset }: FetchedPartition): boolean {
+  return replica?.leader?.highWatermark !== sentHighWatermark || replica.log.logStartOffset !== sentLogStartOffset
 }
 
 function makeReady({ session, effects }: Step, partition: FetchedPartition): void {
   // Only records are held back. An error, and the first answer of an epoch, are sent at once.
-  if (session.heldBack.has(partition) && partition.logCheck === 'good' && partition.sentHighWatermark >= 0) return
+  if (session.throttled.has(partition) && partition.logCheck === 'good' && partition.sentHighWatermark >= 0) return
   session.ready.add(partition)
   if (session.waiting === undefined || session.isTurnAwaited) return
   // Events that come together go into one answer.
@@ -449,17 +449,17 @@ function makeReady({ session, effects }: Step, partition: FetchedPartition): voi
 // --------------------------------------------------------------------------------------------------------------------------------- waiting
 
 /** The answer to the first request is never delayed: it brings the session's id, without which the follower cannot go on. */
-function ask(at: Step, { maxWaitMs, minBytes, maxBytes }: Extract<SessionEvent, { type: 'asked' }>): void {
+function respondOrPark(at: Step, { maxWaitMs, minBytes, maxBytes }: Extract<SessionEvent, { type: 'requestEnded' }>): void {
   const { session, effects } = at
   // A follower names only the partitions in which it has moved, so it would never name an idle one again.
-  for (const partition of session.outOfSync) if (partition.logCheck === 'good' && !hasRecords(partition)) judge(at, partition)
+  for (const partition of session.outOfSync) if (partition.logCheck === 'good' && !hasRecords(partition)) validate(at, partition)
   session.outOfSync.clear()
   if (session.requestCount === 1 || maxWaitMs <= 0) {
-    beginAnswer(at, maxBytes)
+    beginResponse(at, maxBytes)
     return
   }
   session.waiting = { minBytes, maxBytes }
-  if (isWorthAnswering(session)) release(at)
+  if (isReadyToRespond(session)) release(at)
   else effects.push({ type: 'wait', ms: maxWaitMs })
 }
 
@@ -469,10 +469,10 @@ function release(at: Step): void {
   if (waiting === undefined) return
   session.waiting = undefined
   effects.push({ type: 'endWait' })
-  beginAnswer(at, waiting.maxBytes)
+  beginResponse(at, waiting.maxBytes)
 }
 
-function isWorthAnswering({ waiting, ready }: FollowerSession): boolean {
+function isReadyToRespond({ waiting, ready }: FollowerSession): boolean {
   if (waiting === undefined) return false
   if (waiting.minBytes <= 1) return ready.size > 0
   let bytes = 0
@@ -481,23 +481,23 @@ function isWorthAnswering({ waiting, ready }: FollowerSession): boolean {
 }
 
 /** Bytes written since the follower's fetch; infinite if it must hear something now. */
-function availableBytes({ logCheck, copy, sentHighWatermark, isAtEnd, writtenBytesAtFetch }: FetchedPartition): number {
-  if (copy === undefined || logCheck !== 'good' || sentHighWatermark < 0 || !isAtEnd) return Number.POSITIVE_INFINITY
-  return copy.log.totalWrittenBytes - writtenBytesAtFetch
+function availableBytes({ logCheck, replica, sentHighWatermark, isAtEnd, writtenBytesAtFetch }: FetchedPartition): number {
+  if (replica === undefined || logCheck !== 'good' || sentHighWatermark < 0 || !isAtEnd) return Number.POSITIVE_INFINITY
+  return replica.log.totalWrittenBytes - writtenBytesAtFetch
 }
 
 // --------------------------------------------------------------------------------------------------------------------------------- answers
 
-function beginAnswer(at: Step, maxBytes: number): void {
+function beginResponse(at: Step, maxBytes: number): void {
   const { requestCount: request, ready, followerId } = at.session
   const candidates = [...ready]
-  const answerBytes = Math.min(maxBytes, Math.max(ANSWER_BYTES, candidates[0]?.position.partitionMaxBytes ?? 0))
+  const responseBytes = Math.min(maxBytes, Math.max(RESPONSE_BYTES, candidates[0]?.position.partitionMaxBytes ?? 0))
   // The partition whose turn it is stays first, so that none starves. Writes may be waiting until the others are in sync.
-  const isCatchingUp = candidates.length > 1 && candidates.some(({ copy }) => copy?.leader?.isr.includes(followerId) === false)
+  const isCatchingUp = candidates.length > 1 && candidates.some(({ replica }) => replica?.leader?.isr.includes(followerId) === false)
   fill(at, {
     request,
-    maxBytes: answerBytes,
-    reservedBytes: isCatchingUp ? Math.floor(answerBytes / 4) : 0,
+    maxBytes: responseBytes,
+    reservedBytes: isCatchingUp ? Math.floor(responseBytes / 4) : 0,
     totalBytes: 0,
     candidates: isCatchingUp ? [candidates[0]!, ...candidates.slice(1).sort((a, b) => lagOf(a) - lagOf(b))] : candidates,
     doneCount: 0,
@@ -507,98 +507,99 @@ function beginAnswer(at: Step, maxBytes: number): void {
 }
 
 /** The number of offsets that the follower lacks. */
-function lagOf({ position, copy }: FetchedPartition): number {
-  return (copy?.log.writtenOffset ?? 0) - position.fetchOffset
+function lagOf({ position, replica }: FetchedPartition): number {
+  return (replica?.log.writtenOffset ?? 0) - position.fetchOffset
 }
 
 /** Goes on until records must be read, or the answer is complete. */
-function fill(at: Step, answer: PendingAnswer): void {
+function fill(at: Step, response: PendingResponse): void {
   const { session, effects } = at
   const { throttle } = session.world
-  while (!session.isClosed && answer.totalBytes < answer.maxBytes && answer.doneCount < answer.candidates.length) {
-    const partition = answer.candidates[answer.doneCount++]!
-    if (!session.ready.has(partition) || !isAsked(partition, answer)) continue
+  while (!session.isClosed && response.totalBytes < response.maxBytes && response.doneCount < response.candidates.length) {
+    const partition = response.candidates[response.doneCount++]!
+    if (!session.ready.has(partition) || !belongsTo(partition, response)) continue
     if (partition.logCheck !== 'good') {
-      answer.partitions.set(partition, refusalOf(session, partition))
+      response.partitions.set(partition, refusalOf(session, partition))
       continue
     }
-    answer.isThrottled = isThrottled(session, partition)
-    if (answer.isThrottled && throttle.waitMs > 0) {
-      if (partition.sentHighWatermark < 0) answer.partitions.set(partition, answerWith(partition, []))
-      holdBack(at, partition)
+    response.isThrottled = isThrottled(session, partition)
+    if (response.isThrottled && throttle.waitMs > 0) {
+      if (partition.sentHighWatermark < 0) response.partitions.set(partition, responseWith(partition, []))
+      delayThrottled(at, partition)
       continue
     }
-    const allowedBytes = answer.isThrottled ? throttle.maxBytes : answer.maxBytes
-    const leftBytes = answer.maxBytes - (answer.doneCount === 1 ? answer.reservedBytes : answer.totalBytes)
+    const allowedBytes = response.isThrottled ? throttle.maxBytes : response.maxBytes
+    const leftBytes = response.maxBytes - (response.doneCount === 1 ? response.reservedBytes : response.totalBytes)
     const maxBytes = Math.min(partition.position.partitionMaxBytes, leftBytes, allowedBytes)
-    effects.push({ type: 'read', answer, partition, maxBytes, minOneBatch: answer.isThrottled || answer.totalBytes === 0 })
+    effects.push({ type: 'read', response, partition, maxBytes, minOneBatch: response.isThrottled || response.totalBytes === 0 })
     return
   }
-  addStale(session, answer)
-  effects.push({ type: 'send', answer })
+  addStale(session, response)
+  effects.push({ type: 'send', response })
 }
 
 /**
  * While the disk is read, the next request may arrive. Partitions that it names are left to its own answer: the follower ignores older
  * answers about them, and a change that was sent once is not repeated.
  */
-function isAsked({ namedIn }: FetchedPartition, { request }: PendingAnswer): boolean {
-  return namedIn <= request
+function belongsTo({ listedIn }: FetchedPartition, { request }: PendingResponse): boolean {
+  return listedIn <= request
 }
 
-function addStale({ stale }: FollowerSession, answer: PendingAnswer): void {
+function addStale({ stale }: FollowerSession, response: PendingResponse): void {
   for (const partition of stale) {
-    if (!isAsked(partition, answer)) continue
+    if (!belongsTo(partition, response)) continue
     stale.delete(partition)
-    if (answer.partitions.has(partition) || partition.logCheck !== 'good' || partition.copy?.leader === undefined) continue
-    answer.partitions.set(partition, answerWith(partition, []))
+    if (response.partitions.has(partition) || partition.logCheck !== 'good' || partition.replica?.leader === undefined) continue
+    response.partitions.set(partition, responseWith(partition, []))
   }
 }
 
-function takeRead({ session }: Step, { answer, partition, position, copy, result }: Extract<SessionEvent, { type: 'read' }>): void {
+function takeRead({ session }: Step, { response, partition, position, replica, result }: Extract<SessionEvent, { type: 'read' }>): void {
   if (typeof result === 'number') {
-    partition.logCheck = { errorCode: result, logStartOffset: copy.log.logStartOffset }
+    partition.logCheck = { errorCode: result, logStartOffset: replica.log.logStartOffset }
     const refusal = refusalOf(session, partition)
-    if (!session.isClosed) answer.partitions.set(partition, refusal)
+    if (!session.isClosed) response.partitions.set(partition, refusal)
     return
   }
   // Meanwhile the follower may have asked for something else, or for nothing any more, or the leadership may be over.
-  if (partition.position !== position || partition.copy !== copy || partition.logCheck !== 'good' || copy.leader === undefined) return
+  if (partition.position !== position || partition.replica !== replica || partition.logCheck !== 'good' || replica.leader === undefined)
+    return
   // The next batch did not fit into this answer.
   if (result.length === 0 && hasRecords(partition)) return
   session.ready.delete(partition)
-  answer.partitions.set(partition, answerWith(partition, result))
+  response.partitions.set(partition, responseWith(partition, result))
   let bytes = 0
   for (const chunk of result) bytes += chunk.length
-  if (answer.isThrottled) session.world.throttle.took(bytes)
-  answer.totalBytes += bytes
+  if (response.isThrottled) session.world.throttle.took(bytes)
+  response.totalBytes += bytes
 }
 
 /** The follower is behind and not in the in-sync set, and its topic names it as one to slow down. */
 function isThrottled({ world, followerId }: FollowerSession, partition: FetchedPartition): boolean {
-  const leader = partition.copy?.leader
+  const leader = partition.replica?.leader
   if (leader === undefined || leader.isr.includes(followerId) || !hasRecords(partition)) return false
   return world.isThrottled(partition.topicId, partition.partition)
 }
 
-function holdBack({ session, effects }: Step, partition: FetchedPartition): void {
+function delayThrottled({ session, effects }: Step, partition: FetchedPartition): void {
   session.ready.delete(partition)
-  session.heldBack.add(partition)
-  if (session.isHolding) return
-  session.isHolding = true
-  effects.push({ type: 'hold', ms: session.world.throttle.waitMs })
+  session.throttled.add(partition)
+  if (session.isThrottleTimerSet) return
+  session.isThrottleTimerSet = true
+  effects.push({ type: 'throttle', ms: session.world.throttle.waitMs })
 }
 
-function endHold(at: Step): void {
+function endThrottle(at: Step): void {
   const { session } = at
-  session.isHolding = false
-  const held = [...session.heldBack]
-  session.heldBack.clear()
-  for (const partition of held) judge(at, partition)
+  session.isThrottleTimerSet = false
+  const delayed = [...session.throttled]
+  session.throttled.clear()
+  for (const partition of delayed) validate(at, partition)
 }
 
-function answerWith(partition: FetchedPartition, records: readonly Buffer[]): PartitionAnswer {
-  const { leader, log } = partition.copy!
+function responseWith(partition: FetchedPartition, records: readonly Buffer[]): PartitionResponse {
+  const { leader, log } = partition.replica!
   const { highWatermark } = leader!
   const { logStartOffset } = log
   partition.sentHighWatermark = highWatermark
@@ -614,7 +615,7 @@ function answerWith(partition: FetchedPartition, records: readonly Buffer[]): Pa
   }
 }
 
-function refusalOf({ ready }: FollowerSession, partition: FetchedPartition): PartitionAnswer {
+function refusalOf({ ready }: FollowerSession, partition: FetchedPartition): PartitionResponse {
   const { logCheck } = partition
   partition.sentHighWatermark = -1
   ready.delete(partition)
@@ -628,6 +629,6 @@ function close(at: Step): void {
   const { session } = at
   session.isClosed = true
   for (const partition of session.partitions.values()) unwatch(at, partition)
-  for (const set of [session.partitions, session.ready, session.stale, session.pending, session.heldBack, session.outOfSync]) set.clear()
+  for (const set of [session.partitions, session.ready, session.stale, session.pending, session.throttled, session.outOfSync]) set.clear()
   release(at)
 }

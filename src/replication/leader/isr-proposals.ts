@@ -9,7 +9,7 @@ import { GrowingPause } from '../../env/growing-pause.ts'
 import { OncePerTurn } from '../../env/once-per-turn.ts'
 import { INELIGIBLE_REPLICA, INVALID_REQUEST, NONE, OPERATION_NOT_ATTEMPTED } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../local-replica.ts'
-import { type IsrAnswer, type IsrMember, type IsrRequest, keyOf, type ReplicationWorld } from '../replication-world.ts'
+import { type IsrMember, type IsrRequest, type IsrResponse, keyOf, type ReplicationWorld } from '../replication-world.ts'
 import type { ReplicaEffect } from './leader.ts'
 
 type ProposeIsr = Extract<ReplicaEffect, { type: 'proposeIsr' }>
@@ -34,7 +34,7 @@ export class IsrProposals {
   readonly #unsent = new Set<LocalReplica>()
   readonly #sending: OncePerTurn
   /** The replicas of each request that is under way. */
-  readonly #underWay = new Set<readonly LocalReplica[]>()
+  readonly #inFlight = new Set<readonly LocalReplica[]>()
   readonly #retryPause = new GrowingPause({ firstMs: FIRST_RETRY_MS, longestMs: LAST_RETRY_MS })
   #timer: Timer | undefined
   #closed = false
@@ -63,20 +63,20 @@ export class IsrProposals {
   }
 
   #sendSoon(): void {
-    if (this.#underWay.size < MAX_REQUESTS) this.#sending.request()
+    if (this.#inFlight.size < MAX_REQUESTS) this.#sending.request()
   }
 
   #send(): void {
-    if (this.#closed || this.#underWay.size >= MAX_REQUESTS) return
-    const waiting = new Set([...this.#underWay].flat())
+    if (this.#closed || this.#inFlight.size >= MAX_REQUESTS) return
+    const waiting = new Set([...this.#inFlight].flat())
     const due = [...this.#unsent].filter(replica => !waiting.has(replica))
     for (const replica of due) this.#unsent.delete(replica)
     const sent = due.filter(replica => this.#isOpen(replica))
     if (sent.length === 0) return
-    this.#underWay.add(sent)
+    this.#inFlight.add(sent)
     this.#world.alterPartition(this.#requestFor(sent)).then(
-      answer => this.#answered(sent, answer),
-      () => this.#answered(sent, undefined),
+      response => this.#onResponse(sent, response),
+      () => this.#onResponse(sent, undefined),
     )
   }
 
@@ -105,11 +105,11 @@ export class IsrProposals {
     return { ...this.#self(), topics: [...byTopic.values()] }
   }
 
-  #answered(sent: readonly LocalReplica[], answer: IsrAnswer | undefined): void {
-    this.#underWay.delete(sent)
+  #onResponse(sent: readonly LocalReplica[], response: IsrResponse | undefined): void {
+    this.#inFlight.delete(sent)
     if (this.#closed) return
     const codes = new Map<string, number>()
-    for (const { topicId, partitions } of answer?.errorCode === NONE ? answer.topics : []) {
+    for (const { topicId, partitions } of response?.errorCode === NONE ? response.topics : []) {
       for (const { partition, errorCode } of partitions) codes.set(keyOf({ topicId, partition }), errorCode)
     }
     let areAgreed = true

@@ -81,7 +81,7 @@ export interface Follower {
   /** The offset of the last fetch without divergence; -1: none in this epoch. Below it the follower has the same records as the leader. */
   fetchOffset: number
   /** The durable offset that the follower last promised. A promise may arrive before the fetch that it belongs to. */
-  promisedOffset: number
+  acknowledgedOffset: number
   logStartOffset: number
   /** The last time at which the follower had all records. */
   caughtUpMs: number
@@ -106,10 +106,10 @@ export type ReplicaEvent =
   | { readonly type: 'appended'; readonly endOffset: number; readonly sizeBytes: number }
   | { readonly type: 'ackable'; readonly endOffset: number }
   /** The disk is full, and records that were appended but not written are dropped. */
-  | { readonly type: 'cut'; readonly endOffset: number }
+  | { readonly type: 'truncated'; readonly endOffset: number }
   /** The fetch is validated: it has this leader epoch, lies within the log, and the logs do not diverge. */
   | { readonly type: 'followerFetched'; readonly follower: IsrMember; readonly fetchOffset: number; readonly logStartOffset: number }
-  | { readonly type: 'followerPromised'; readonly follower: IsrMember; readonly leaderEpoch: number; readonly ackableOffset: number }
+  | { readonly type: 'followerAcked'; readonly follower: IsrMember; readonly leaderEpoch: number; readonly ackableOffset: number }
   /** A witness that offers its records no longer keeps other replicas out of the in-sync set. */
   | { readonly type: 'recordsOffered'; readonly brokerId: number }
   /** A witness or a stand-in has a longer log. */
@@ -200,7 +200,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
     case 'ackable':
       replica.ackableOffset = event.endOffset
       return advance(replica, now)
-    case 'cut':
+    case 'truncated':
       assert(event.endOffset >= replica.highWatermark, `log cut at ${event.endOffset}, below the high watermark ${replica.highWatermark}`)
       replica.logEndOffset = event.endOffset
       replica.epochStartOffset = Math.min(replica.epochStartOffset, event.endOffset)
@@ -208,8 +208,8 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       return NOTHING
     case 'followerFetched':
       return noteFetch(replica, event, now)
-    case 'followerPromised':
-      return notePromise(replica, event, now)
+    case 'followerAcked':
+      return noteAck(replica, event, now)
     case 'brokerChanged': {
       const follower = replica.followers.get(event.broker.brokerId)
       if (follower === undefined) return NOTHING
@@ -229,7 +229,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
     case 'isrRefused':
       if (replica.proposedIsr === undefined || event.partitionEpoch !== replica.partitionEpoch) return NOTHING
       replica.proposedIsr = undefined
-      replica.proposesFromMs = now + REFUSED_REST_MS
+      replica.proposesFromMs = now + REFUSED_BACK_OFF_MS
       return advance(replica, now)
     case 'minIsrChanged':
       replica.effectiveMinIsr = event.effectiveMinIsr
@@ -288,13 +288,13 @@ export function bytesAheadOf({ followers, unseen, firstUnseen }: LeaderReplica, 
 }
 
 /** The end of the records that the follower has on disk and that are the same as the leader's. */
-export function ackableOffsetOf({ fetchOffset, promisedOffset }: Follower): number {
-  return Math.min(fetchOffset, promisedOffset)
+export function ackableOffsetOf({ fetchOffset, acknowledgedOffset }: Follower): number {
+  return Math.min(fetchOffset, acknowledgedOffset)
 }
 
 const UNKNOWN_SIZE_BYTES = 2 ** 31
 const FORGOTTEN_AT_ONCE = 256
-const REFUSED_REST_MS = 200
+const REFUSED_BACK_OFF_MS = 200
 const UNKNOWN_OFFSET = -1
 
 const NOTHING: readonly ReplicaEffect[] = []
@@ -360,7 +360,7 @@ function noteFetch(
   if (event.follower.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, event.follower.brokerEpoch, now)
   const offsetBefore = ackableOffsetOf(follower)
   // The follower's log got shorter, so its promise no longer holds for the removed records.
-  if (event.fetchOffset < follower.fetchOffset) follower.promisedOffset = Math.min(follower.promisedOffset, event.fetchOffset)
+  if (event.fetchOffset < follower.fetchOffset) follower.acknowledgedOffset = Math.min(follower.acknowledgedOffset, event.fetchOffset)
   follower.fetchOffset = event.fetchOffset
   follower.hasFetched = true
   follower.logStartOffset = event.logStartOffset
@@ -370,19 +370,15 @@ function noteFetch(
   return both(effects, expand(replica, now))
 }
 
-function notePromise(
-  replica: LeaderReplica,
-  event: Extract<ReplicaEvent, { type: 'followerPromised' }>,
-  now: number,
-): readonly ReplicaEffect[] {
+function noteAck(replica: LeaderReplica, event: Extract<ReplicaEvent, { type: 'followerAcked' }>, now: number): readonly ReplicaEffect[] {
   const follower = replica.followers.get(event.follower.brokerId)
   const rejection = fence(follower, event.follower)
   if (follower === undefined || rejection !== undefined) return rejection ?? NOTHING
   if (event.leaderEpoch !== replica.leaderEpoch) return NOTHING
   if (event.follower.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, event.follower.brokerEpoch, now)
-  if (event.ackableOffset <= follower.promisedOffset) return NOTHING
+  if (event.ackableOffset <= follower.acknowledgedOffset) return NOTHING
   const offsetBefore = ackableOffsetOf(follower)
-  follower.promisedOffset = event.ackableOffset
+  follower.acknowledgedOffset = event.ackableOffset
   return progressed(replica, { brokerId: event.follower.brokerId, offsetBefore }, follower, now)
 }
 
@@ -429,7 +425,7 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
         hasFetched: false,
         droppedAtOffset: UNKNOWN_OFFSET,
         fetchOffset: UNKNOWN_OFFSET,
-        promisedOffset: UNKNOWN_OFFSET,
+        acknowledgedOffset: UNKNOWN_OFFSET,
         logStartOffset: UNKNOWN_OFFSET,
         caughtUpMs: now,
         goalOffset: replica.logEndOffset,
@@ -453,7 +449,7 @@ function noteBroker(replica: LeaderReplica, follower: Follower, broker: BrokerSt
 /** The follower has registered again: its progress is unknown, and it has lagTimeMaxMs to catch up. */
 function beginProgress(replica: LeaderReplica, follower: Follower, brokerEpoch: number, now: number): void {
   follower.brokerEpoch = brokerEpoch
-  follower.fetchOffset = follower.promisedOffset = follower.logStartOffset = follower.droppedAtOffset = UNKNOWN_OFFSET
+  follower.fetchOffset = follower.acknowledgedOffset = follower.logStartOffset = follower.droppedAtOffset = UNKNOWN_OFFSET
   follower.caughtUpMs = follower.goalMs = now
   follower.goalOffset = replica.logEndOffset
 }

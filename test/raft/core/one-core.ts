@@ -132,9 +132,9 @@ export class OneCore {
       case 'send':
         return messageText(effect.message)
       case 'sendBatches':
-        return `${messageText(effect.answer)} with entries`
+        return `${messageText(effect.response)} with entries`
       case 'sendChunk':
-        return `${messageText(effect.answer)} with its bytes`
+        return `${messageText(effect.response)} with its bytes`
       case 'saveVote':
         this.#vote = { epoch: effect.epoch, votedFor: effect.votedFor }
         return `save epoch ${effect.epoch}${effect.votedFor === -1 ? '' : `, a vote for ${effect.votedFor}`}`

@@ -127,7 +127,7 @@ describe('a new leader', () => {
       expect(await lab.values(lab.replica(1))).toEqual(['c'])
     }))
 
-  test('whose copy lost records does not lead before the controller knows, since another copy is complete', () =>
+  test('whose replica lost records does not lead before the controller knows, since another replica is complete', () =>
     inLab({ minInsyncReplicas: 2 }, async lab => {
       await lab.createTopic([REPLICAS])
       const values = ['0', '1', '2', '3', '4', '5']
@@ -198,7 +198,7 @@ describe('a follower', () => {
       expect(lab.replica(2).log.logStartOffset).toBe(3)
     }))
 
-  test('that lags leaves the in-sync set when the controller agrees, and joins again', () =>
+  test('that lags leaves the ISR when the controller agrees, and joins again', () =>
     inLab({ minInsyncReplicas: 2 }, async lab => {
       await lab.createTopic([REPLICAS])
       const leader = lab.replica(1)
@@ -224,16 +224,16 @@ describe('a follower', () => {
       expect(lab.isrRequests).toEqual([])
     }))
 
-  test('repeats a promise that was lost', () =>
+  test('repeats an ack that was lost', () =>
     inLab({ brokers: 2, minInsyncReplicas: 2 }, async lab => {
       await lab.createTopic([[1, 2]])
       const leader = lab.replica(1)
       await lab.acked(leader, lab.append(leader, 'a'))
-      const { promise } = lab
-      lab.promise = () => {}
+      const { sendAck } = lab
+      lab.sendAck = () => {}
       const end = lab.append(leader, 'b')
       await lab.until(() => lab.replica(2).log.flushedOffset === end)
-      lab.promise = promise
+      lab.sendAck = sendAck
       const from = lab.clock.now()
       expect(await lab.acked(leader, end)).toBe(NONE)
       expect(lab.clock.now() - from).toBeLessThan(1200)
@@ -262,7 +262,7 @@ describe('proposals', () => {
       expect(refusals).toBe(3)
     }))
 
-  test('without an answer are repeated, and a change that was made counts once', () =>
+  test('without a response are repeated, and a change that was made counts once', () =>
     inLab({ minInsyncReplicas: 2 }, async lab => {
       await lab.createTopic([REPLICAS])
       lab.change({ isr: [1, 2] })

@@ -24,7 +24,7 @@ async function withOldLeader(lab: ReplicationLab, elr: readonly number[]): Promi
   await lab.elect(1, { isr: [1], elr })
 }
 
-test('a leader that lacks acknowledged records is replaced by a copy that has them', () =>
+test('a leader that lacks acknowledged records is replaced by a replica that has them', () =>
   inLab({ minInsyncReplicas: 2 }, async lab => {
     await withOldLeader(lab, [2, 3])
     await lab.until(() => lab.state().isr.length === 3)
@@ -33,7 +33,7 @@ test('a leader that lacks acknowledged records is replaced by a copy that has th
     for (const id of REPLICAS) expect(await lab.values(lab.replica(id))).toEqual(['a', 'b', 'c'])
   }))
 
-test('without another complete copy, acknowledged records are saved before they are truncated', () =>
+test('without another complete replica, acknowledged records are saved before they are truncated', () =>
   inLab({ minInsyncReplicas: 1 }, async lab => {
     await withOldLeader(lab, [])
     await lab.until(() => lab.state().isr.length === 3)

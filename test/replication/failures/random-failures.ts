@@ -34,7 +34,7 @@ export class RandomFailures {
     return id
   }
 
-  /** The controller fences the broker. The last member stays in the in-sync set until it returns. */
+  /** The controller fences the broker. The last member stays in the ISR until it returns. */
   leaves(id: number): void {
     const { isr, leader } = this.#lab.state()
     const left = isr.filter(member => member !== id)

@@ -55,7 +55,7 @@ test('a new leader goes on with open transactions, and knows the aborted ones', 
     expect(await valuesOf(lab.replica(3))).toEqual(['8/0', '7/1'])
   }))
 
-test('a marker that only the old leader had is cut off there, and its transaction is open again', () =>
+test('a marker that only the old leader had is truncated there, and its transaction is open again', () =>
   inLab({ minInsyncReplicas: 2 }, async lab => {
     await lab.createTopic([REPLICAS])
     const old = lab.replica(1)

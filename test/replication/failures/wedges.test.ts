@@ -6,7 +6,7 @@ import { batchOf } from '../../log/lab.ts'
 import { inLab } from '../lab.ts'
 
 describe('a follower', () => {
-  test('that fetches before its leader has opened the log is answered when the leader leads', () =>
+  test('that fetches before its leader has opened the log is completed when the leader leads', () =>
     inLab({ brokers: 2, minInsyncReplicas: 2 }, async lab => {
       lab.deaf.add(1)
       await lab.createTopic([[1, 2]])
@@ -45,7 +45,7 @@ describe('a follower', () => {
       await lab.until(() => lab.state().isr.length === 2)
     }))
 
-  test('whose promise was lost while it was in sync joins again, even if nothing is written', () =>
+  test('whose ack was lost while it was in sync joins again, even if nothing is written', () =>
     inLab({ brokers: 2 }, async lab => {
       lab.mute.add(2)
       await lab.createTopic([[1, 2]])

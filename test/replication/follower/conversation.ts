@@ -4,21 +4,21 @@ import { LeaderEpochs } from '../../../src/log/state/epochs.ts'
 import * as errors from '../../../src/protocol/errors.ts'
 import {
   type FetchResponse,
-  type FollowedCopy,
   type FollowedPartition,
+  type FollowedReplica,
   type FollowerEffect,
   type FollowerEvent,
   type FollowerState,
   followLeader,
-  type PartitionAnswer,
+  type PartitionResponse,
   step,
-  takePromise,
+  takeAck,
 } from '../../../src/replication/follower/follower.ts'
 
 const TOPIC_ID = 'AAECAwQFBgcICQoLDA0ODw'
 
-/** A copy with an empty log, which begins at offset 0. */
-class Copy implements FollowedCopy {
+/** A replica with an empty log, which begins at offset 0. */
+class Replica implements FollowedReplica {
   readonly topicId = TOPIC_ID
   readonly partition: number
   highWatermark = 0
@@ -57,9 +57,9 @@ class Copy implements FollowedCopy {
   changed(): void {
     const { log } = this
     const { type, offset } = this.change!
-    if (type === 'beginAnew') log.epochs.clear()
+    if (type === 'resetLog') log.epochs.clear()
     else log.epochs.truncateFromEnd(offset)
-    if (type === 'beginAnew') log.logStartOffset = offset
+    if (type === 'resetLog') log.logStartOffset = offset
     log.logEndOffset = log.writtenOffset = log.ackableOffset = offset
     this.highWatermark = Math.min(this.highWatermark, offset)
   }
@@ -67,9 +67,9 @@ class Copy implements FollowedCopy {
 
 export class FollowerConversation {
   #state: FollowerState = followLeader({ settings: { fetchWaitMaxMs: 500, fetchBackoffMs: 100 }, maxBacklogBytes: 1000 })
-  readonly #copies = new Map<number, Copy>()
+  readonly #replicas = new Map<number, Replica>()
   readonly #timers: { atMs: number; event: () => FollowerEvent }[] = []
-  readonly #promised = new Set<FollowedPartition>()
+  readonly #dueAcks = new Set<FollowedPartition>()
   #isTurnAwaited = false
   #now = 0
   /** How long a partition that catches up must wait after each append. */
@@ -79,52 +79,52 @@ export class FollowerConversation {
     const lines = line.split('|').flatMap(part => this.#one(part.trim().split(/\s+/)))
     if (this.#isTurnAwaited) lines.push(...this.#step({ type: 'turnEnded' }))
     this.#isTurnAwaited = false
-    for (const { copy } of this.#promised) lines.push(`promise p${copy.partition} ${takePromise(this.#state, copy)?.ackableOffset}`)
-    this.#promised.clear()
+    for (const { replica } of this.#dueAcks) lines.push(`ack p${replica.partition} ${takeAck(this.#state, replica)?.ackableOffset}`)
+    this.#dueAcks.clear()
     return lines.length === 0 ? ['(nothing)'] : lines
   }
 
   #one([verb, ...words]: string[]): string[] {
     const first = words[0]?.startsWith('p') === true ? Number(words[0].slice(1)) : -1
     const named = namedOf(words)
-    const copy = this.#copies.get(first) ?? new Copy(first)
-    const partition = [...this.#state.partitions.values()].find(followed => followed.copy === copy)
+    const replica = this.#replicas.get(first) ?? new Replica(first)
+    const partition = [...this.#state.partitions.values()].find(followed => followed.replica === replica)
     switch (verb) {
       case 'leader':
         if (named['backlog'] !== undefined) this.#state = followLeader({ ...this.#state, maxBacklogBytes: Number(named['backlog']) })
         return []
       case 'log':
-        this.#copies.set(first, copy)
+        this.#replicas.set(first, replica)
         for (const part of (named['records'] ?? '').split(',').filter(Boolean)) {
           const [epoch, records] = part.split(':').map(Number)
-          copy.append(records!, epoch!)
+          replica.append(records!, epoch!)
         }
-        copy.flush()
-        copy.highWatermark = Number(named['hw'] ?? 0)
-        copy.isInSync = named['inSync'] !== 'no'
+        replica.flush()
+        replica.highWatermark = Number(named['hw'] ?? 0)
+        replica.isInSync = named['inSync'] !== 'no'
         return []
       case 'follow':
-        this.#copies.set(first, copy)
-        return this.#step({ type: 'followed', copy, leaderEpoch: Number(named['epoch']) })
+        this.#replicas.set(first, replica)
+        return this.#step({ type: 'followed', replica, leaderEpoch: Number(named['epoch']) })
       case 'unfollow':
-        return this.#step({ type: 'unfollowed', copy })
-      case 'answer':
-        return this.#answer(words)
+        return this.#step({ type: 'unfollowed', replica })
+      case 'response':
+        return this.#respond(words)
       case 'lost':
-        return this.#step({ type: 'lost', cause: 'no answer' })
+        return this.#step({ type: 'lost', cause: 'no response' })
       case 'returned':
         return this.#step({ type: 'leaderReturned' })
       case 'flushed':
-        copy.flush()
-        return this.#step({ type: 'progressed', copy })
+        replica.flush()
+        return this.#step({ type: 'progressed', replica })
       case 'full':
-        copy.log.logEndOffset = copy.log.writtenOffset
-        return this.#step({ type: 'progressed', copy })
+        replica.log.logEndOffset = replica.log.writtenOffset
+        return this.#step({ type: 'progressed', replica })
       case 'refuses':
-        copy.refusal = codeOf(words[1]!)
+        replica.refusal = codeOf(words[1]!)
         return []
       case 'truncated':
-        copy.changed()
+        replica.changed()
         return this.#step({ type: 'truncated', partition: partition! })
       case 'noSpace':
         return this.#step({ type: 'truncationRefused', partition: partition!, cause: 'no space' })
@@ -137,10 +137,10 @@ export class FollowerConversation {
         })
       case 'localStart': {
         const start = { logStartOffset: 0, localStartOffset: Number(named['offset']), epochs: [], producers: Buffer.alloc(0) }
-        return this.#step({ type: 'localStartAnswered', partition: partition!, start: named['offset'] === undefined ? undefined : start })
+        return this.#step({ type: 'localStartReceived', partition: partition!, start: named['offset'] === undefined ? undefined : start })
       }
       case 'inSync':
-        copy.isInSync = words[1] !== 'no'
+        replica.isInSync = words[1] !== 'no'
         return []
       case 'throttle':
         this.#throttleMs = Number(words[0])
@@ -152,15 +152,15 @@ export class FollowerConversation {
     }
   }
 
-  /** `answer REQUEST [error=…] [pN records=… hw=… start=… error=… diverging=EPOCH:END] …` */
-  #answer([request, ...words]: string[]): string[] {
+  /** `response REQUEST [error=…] [pN records=… hw=… start=… error=… diverging=EPOCH:END] …` */
+  #respond([request, ...words]: string[]): string[] {
     const parts: { partition: number; words: string[] }[] = [{ partition: -1, words: [] }]
     for (const word of words) {
       if (/^p\d+$/.test(word)) parts.push({ partition: Number(word.slice(1)), words: [] })
       else parts.at(-1)!.words.push(word)
     }
     const [whole, ...each] = parts
-    const partitions = each.map(({ partition, words: of }) => answerOf(partition, namedOf(of)))
+    const partitions = each.map(({ partition, words: of }) => responseOf(partition, namedOf(of)))
     const named = namedOf(whole!.words)
     const response = {
       throttleTimeMs: 0,
@@ -168,8 +168,8 @@ export class FollowerConversation {
       sessionId: Number(named['session'] ?? 77),
       responses: partitions.length === 0 ? [] : [{ topicId: TOPIC_ID, partitions }],
     } as unknown as FetchResponse
-    const lines = this.#step({ type: 'answered', request: Number(request), response })
-    return [...lines, ...this.#step({ type: 'answerProcessed' })]
+    const lines = this.#step({ type: 'responded', request: Number(request), response })
+    return [...lines, ...this.#step({ type: 'responseProcessed' })]
   }
 
   #advanceTo(now: number): string[] {
@@ -190,39 +190,41 @@ export class FollowerConversation {
 
   #perform(effect: FollowerEffect): string[] {
     if (effect.type === 'awaitTurn') this.#isTurnAwaited = true
-    if (effect.type === 'restLeader') this.#timers.push({ atMs: this.#now + effect.ms, event: () => ({ type: 'leaderRested' }) })
+    if (effect.type === 'backOffFromLeader')
+      this.#timers.push({ atMs: this.#now + effect.ms, event: () => ({ type: 'leaderBackOffEnded' }) })
     if (!('partition' in effect)) return []
     const { partition } = effect
-    const copy = partition.copy as Copy
-    if (effect.type === 'promise') this.#promised.add(partition)
-    if (effect.type === 'rest') this.#timers.push({ atMs: this.#now + effect.ms, event: () => ({ type: 'rested', partition, waitMs: 0 }) })
-    if (effect.type === 'holdBack')
+    const replica = partition.replica as Replica
+    if (effect.type === 'ack') this.#dueAcks.add(partition)
+    if (effect.type === 'backOff')
+      this.#timers.push({ atMs: this.#now + effect.ms, event: () => ({ type: 'pauseEnded', partition, waitMs: 0 }) })
+    if (effect.type === 'throttle')
       this.#timers.push({
         atMs: this.#now + effect.ms,
-        event: () => ({ type: 'rested', partition, waitMs: copy.isInSync ? 0 : this.#throttleMs }),
+        event: () => ({ type: 'pauseEnded', partition, waitMs: replica.isInSync ? 0 : this.#throttleMs }),
       })
     if (effect.type === 'followHighWatermark')
-      copy.highWatermark = Math.max(copy.highWatermark, Math.min(effect.offset, copy.log.logEndOffset))
+      replica.highWatermark = Math.max(replica.highWatermark, Math.min(effect.offset, replica.log.logEndOffset))
     if (effect.type === 'moveLogStart') {
-      copy.log.logStartOffset = effect.offset
+      replica.log.logStartOffset = effect.offset
       return this.#step({ type: 'logStartMoved', partition })
     }
-    if (effect.type === 'truncate' || effect.type === 'saveAndTruncate' || effect.type === 'beginAnew') copy.change = effect
-    if (effect.type === 'beginAtLocalStart') copy.change = { type: 'beginAnew', partition, offset: effect.start.localStartOffset }
-    return effect.type === 'append' ? this.#append(copy, effect) : []
+    if (effect.type === 'truncate' || effect.type === 'saveAndTruncate' || effect.type === 'resetLog') replica.change = effect
+    if (effect.type === 'beginAtLocalStart') replica.change = { type: 'resetLog', partition, offset: effect.start.localStartOffset }
+    return effect.type === 'append' ? this.#append(replica, effect) : []
   }
 
-  #append(copy: Copy, { partition, answer }: Extract<FollowerEffect, { type: 'append' }>): string[] {
-    const { refusal } = copy
-    copy.refusal = undefined
+  #append(replica: Replica, { partition, response }: Extract<FollowerEffect, { type: 'append' }>): string[] {
+    const { refusal } = replica
+    replica.refusal = undefined
     const error = refusal === undefined ? undefined : { code: refusal, message: errors.errorName(refusal) }
-    if (error === undefined) copy.append(answer.records!.length, partition.leaderEpoch)
-    const waitMs = error !== undefined || copy.isInSync ? 0 : this.#throttleMs
-    return this.#step({ type: 'appended', partition, answer, waitMs, error })
+    if (error === undefined) replica.append(response.records!.length, partition.leaderEpoch)
+    const waitMs = error !== undefined || replica.isInSync ? 0 : this.#throttleMs
+    return this.#step({ type: 'appended', partition, response, waitMs, error })
   }
 }
 
-function answerOf(partitionIndex: number, named: Record<string, string>): PartitionAnswer {
+function responseOf(partitionIndex: number, named: Record<string, string>): PartitionResponse {
   const [epoch, endOffset] = (named['diverging'] ?? '-1:-1').split(':').map(Number)
   return {
     partitionIndex,
@@ -231,14 +233,14 @@ function answerOf(partitionIndex: number, named: Record<string, string>): Partit
     logStartOffset: Number(named['start'] ?? 0),
     divergingEpoch: { epoch, endOffset },
     records: Buffer.alloc(Number(named['records'] ?? 0)),
-  } as unknown as PartitionAnswer
+  } as unknown as PartitionResponse
 }
 
 function textOf(effect: FollowerEffect): string[] {
-  // A turn and a promise are shown at the end of the line. A high watermark is seen in what follows from it.
-  if (effect.type === 'awaitTurn' || effect.type === 'promise' || effect.type === 'followHighWatermark') return []
+  // A turn and an ack are shown at the end of the line. A high watermark is seen in what follows from it.
+  if (effect.type === 'awaitTurn' || effect.type === 'ack' || effect.type === 'followHighWatermark') return []
   if (effect.type === 'lostLeader') return [`lostLeader: ${effect.cause}`]
-  if (effect.type === 'restLeader') return [`restLeader ${effect.ms} ms`]
+  if (effect.type === 'backOffFromLeader') return [`backOffFromLeader ${effect.ms} ms`]
   if (effect.type === 'fetch') {
     const positions = effect.positions.map(
       ({ partition, leaderEpoch, fetchOffset, lastFetchedEpoch }) =>
@@ -248,12 +250,12 @@ function textOf(effect: FollowerEffect): string[] {
     const session = effect.sessionEpoch === 0 ? 'new session' : `session ${effect.sessionId} epoch ${effect.sessionEpoch}`
     return [`fetch ${effect.request} (${session}): ${[...forgotten, ...positions].join(', ') || 'no change'}`]
   }
-  const name = `${effect.type} p${effect.partition.copy.partition}`
-  if (effect.type === 'append') return [`${name} ${effect.answer.records!.length} records`]
+  const name = `${effect.type} p${effect.partition.replica.partition}`
+  if (effect.type === 'append') return [`${name} ${effect.response.records!.length} records`]
   if (effect.type === 'reportOldLeader') return [`${name} endOffset=${effect.endOffset}`]
-  if (effect.type === 'holdBack') return [`${name} ${effect.ms} ms`]
-  if (effect.type === 'rest') return [`${name} ${effect.ms} ms${effect.cause === undefined ? '' : `: ${effect.cause}`}`]
-  if (effect.type === 'askLocalStart') return [name]
+  if (effect.type === 'throttle') return [`${name} ${effect.ms} ms`]
+  if (effect.type === 'backOff') return [`${name} ${effect.ms} ms${effect.cause === undefined ? '' : `: ${effect.cause}`}`]
+  if (effect.type === 'requestLocalStart') return [name]
   return [`${name} offset=${effect.type === 'beginAtLocalStart' ? effect.start.localStartOffset : effect.offset}`]
 }
 

@@ -63,8 +63,8 @@ export class Conversation {
         return this.#step({ type: 'appended', endOffset: Number(plain[0]), sizeBytes: 1 })
       case 'ackable':
         return this.#step({ type: 'ackable', endOffset: Number(plain[0]) })
-      case 'cut':
-        return this.#step({ type: 'cut', endOffset: Number(plain[0]) })
+      case 'truncated':
+        return this.#step({ type: 'truncated', endOffset: Number(plain[0]) })
       case 'fetched':
         return this.#step({
           type: 'followerFetched',
@@ -72,15 +72,15 @@ export class Conversation {
           fetchOffset: number('offset'),
           logStartOffset: number('start', 0),
         })
-      case 'promised':
+      case 'acked':
         return this.#step({
-          type: 'followerPromised',
+          type: 'followerAcked',
           follower: member(plain[0]!),
           leaderEpoch: number('epoch', this.#replica.leaderEpoch),
           ackableOffset: number('offset'),
         })
       case 'holds':
-        return [...this.#one(['fetched', ...words]), ...this.#one(['promised', ...words])]
+        return [...this.#one(['fetched', ...words]), ...this.#one(['acked', ...words])]
       case 'registered':
       case 'demoted':
       case 'fenced': {
@@ -151,7 +151,7 @@ function members(word: string): IsrMember[] {
 
 /** `2@20`: a fetch of broker 2 is waiting, and its round trips take 20 ms. */
 function pacesOf(word: string): Map<number, FollowerPace> {
-  const paceOf = (roundTripMs: number) => ({ waitingCount: 1, answeredMs: 0, roundTripsMs: Array(8).fill(roundTripMs) })
+  const paceOf = (roundTripMs: number) => ({ waitingCount: 1, lastResponseMs: 0, roundTripsMs: Array(8).fill(roundTripMs) })
   return new Map(members(word).map(({ brokerId, brokerEpoch: roundTripMs }) => [brokerId, paceOf(roundTripMs)]))
 }
 

@@ -68,7 +68,7 @@ describe('the high watermark of a leader alone', () => {
   })
 })
 
-describe('the high watermark of a larger in-sync set', () => {
+describe('the high watermark of a larger ISR', () => {
   test('waits for the slowest member and moves when it leaves', () => {
     const replica = leader({ isr: [1, 2], effectiveMinIsr: 1, highWatermark: 6 })
     expect(replica.highWatermark).toBe(6)
@@ -136,14 +136,14 @@ describe('a log that a full disk cut short', () => {
     const replica = leader()
     step(replica, { type: 'appended', endOffset: 12, sizeBytes: 100 })
     step(replica, { type: 'appended', endOffset: 15, sizeBytes: 70 })
-    step(replica, { type: 'cut', endOffset: 12 })
+    step(replica, { type: 'truncated', endOffset: 12 })
     step(replica, { type: 'appended', endOffset: 13, sizeBytes: 30 })
     expect(step(replica, { type: 'ackable', endOffset: 13 })).toEqual([{ type: 'advancedHighWatermark', offset: 13 }])
     expect(replica.visibleBytes).toBe(130)
   })
 
-  test('is never cut below the high watermark', () => {
-    expect(() => step(leader(), { type: 'cut', endOffset: 9 })).toThrow(/below the high watermark/)
+  test('is never truncated below the high watermark', () => {
+    expect(() => step(leader(), { type: 'truncated', endOffset: 9 })).toThrow(/below the high watermark/)
   })
 })
 

@@ -1,12 +1,12 @@
 // The leader's side of the fetch protocol as a conversation with follower 2. Events of one line come together, with `|` between them; a
-// request that waits is answered at the end of the line. Partitions are named p0, p1 …, and every record has one byte.
+// request that waits is completed at the end of the line. Partitions are named p0, p1 …, and every record has one byte.
 import { LeaderEpochs } from '../../../src/log/state/epochs.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
 import {
   beginSession,
   type FetchedPartition,
-  type LedCopy,
-  type PartitionAnswer,
+  type LedReplica,
+  type PartitionResponse,
   type SessionEffect,
   type SessionEvent,
   step,
@@ -15,7 +15,7 @@ import {
 const TOPIC_ID = 'AAECAwQFBgcICQoLDA0ODw'
 const FOLLOWER = 2
 
-class Copy implements LedCopy {
+class Replica implements LedReplica {
   leader: { leaderEpoch: number; highWatermark: number; isr: number[]; followers: Set<number> } | undefined
   readonly log = {
     logStartOffset: 0,
@@ -44,7 +44,7 @@ class Copy implements LedCopy {
 }
 
 export class SessionConversation {
-  readonly #copies = new Map<number, Copy>()
+  readonly #replicas = new Map<number, Replica>()
   readonly #leaderEpochs = new Map<number, number>()
   readonly #throttle = { waitMs: 0, maxBytes: 1000, took: (bytes: number) => void (this.#tookBytes += bytes) }
   readonly #session = beginSession({
@@ -52,13 +52,13 @@ export class SessionConversation {
     followerId: FOLLOWER,
     brokerEpoch: 71,
     world: {
-      copyOf: (_, partition) => (this.#copies.get(partition)?.isOpen === true ? this.#copies.get(partition) : undefined),
+      replicaOf: (_, partition) => (this.#replicas.get(partition)?.isOpen === true ? this.#replicas.get(partition) : undefined),
       leaderEpochOf: (_, partition) => this.#leaderEpochs.get(partition),
       isThrottled: () => true,
       throttle: this.#throttle,
     },
   })
-  readonly #watched = new Map<LedCopy, FetchedPartition>()
+  readonly #watched = new Map<LedReplica, FetchedPartition>()
   readonly #timers: { readonly atMs: number; readonly event: SessionEvent }[] = []
   /** Reads that wait for the disk, the oldest first. */
   readonly #reads: (() => string[])[] = []
@@ -76,55 +76,55 @@ export class SessionConversation {
   #one([verb, ...words]: string[]): string[] {
     const partition = Number(words[0]?.slice(1))
     const named = namedOf(words)
-    const copy = this.#copies.get(partition) ?? new Copy()
+    const replica = this.#replicas.get(partition) ?? new Replica()
     switch (verb) {
       case 'leader':
         return []
       case 'log':
-        this.#copies.set(partition, copy)
+        this.#replicas.set(partition, replica)
         for (const part of (named['records'] ?? '').split(',').filter(Boolean)) {
           const [epoch, records] = part.split(':').map(Number)
-          copy.append(records!, epoch!)
+          replica.append(records!, epoch!)
         }
-        copy.isOpen = named['open'] !== 'no'
+        replica.isOpen = named['open'] !== 'no'
         return []
       case 'lead': {
         const numbers = (name: string, otherwise: string) => (named[name] ?? otherwise).split(',').map(Number)
-        const highWatermark = Number(named['hw'] ?? copy.log.logEndOffset)
+        const highWatermark = Number(named['hw'] ?? replica.log.logEndOffset)
         const followers = new Set(numbers('replicas', '1,2'))
-        copy.leader = { leaderEpoch: Number(named['epoch']), highWatermark, isr: numbers('isr', '1,2'), followers }
-        this.#leaderEpochs.set(partition, copy.leader.leaderEpoch)
-        return this.#tell(copy, 'roleChanged')
+        replica.leader = { leaderEpoch: Number(named['epoch']), highWatermark, isr: numbers('isr', '1,2'), followers }
+        this.#leaderEpochs.set(partition, replica.leader.leaderEpoch)
+        return this.#tell(replica, 'roleChanged')
       }
       case 'resign':
-        copy.leader = undefined
+        replica.leader = undefined
         this.#leaderEpochs.set(partition, Number(named['epoch']))
-        return [...this.#tell(copy, 'roleChanged'), ...this.#step({ type: 'metadataMoved' })]
+        return [...this.#tell(replica, 'roleChanged'), ...this.#step({ type: 'metadataMoved' })]
       case 'opened':
-        copy.isOpen = true
+        replica.isOpen = true
         return this.#step({ type: 'opened', topicId: TOPIC_ID, partition })
       case 'replicas':
-        copy.leader!.followers = new Set(words[1]!.split(',').map(Number))
-        return this.#tell(copy, 'replicasChanged')
+        replica.leader!.followers = new Set(words[1]!.split(',').map(Number))
+        return this.#tell(replica, 'replicasChanged')
       case 'append':
-        copy.append(Number(words[1]), copy.leader!.leaderEpoch)
-        return this.#tell(copy, 'written')
+        replica.append(Number(words[1]), replica.leader!.leaderEpoch)
+        return this.#tell(replica, 'written')
       case 'hw':
-        copy.leader!.highWatermark = Number(words[1])
-        return this.#tell(copy, 'highWatermarkMoved')
+        replica.leader!.highWatermark = Number(words[1])
+        return this.#tell(replica, 'highWatermarkMoved')
       case 'start':
-        copy.log.logStartOffset = Number(words[1])
-        return this.#tell(copy, 'logStartMoved')
+        replica.log.logStartOffset = Number(words[1])
+        return this.#tell(replica, 'logStartMoved')
       case 'localStart':
-        copy.log.localStartOffset = Number(words[1])
+        replica.log.localStartOffset = Number(words[1])
         return []
       case 'slow':
-        copy.isSlow = true
+        replica.isSlow = true
         return []
       case 'read':
         return this.#reads.shift()!()
       case 'rejects':
-        copy.rejects = true
+        replica.rejects = true
         return []
       case 'throttle':
         this.#throttle.waitMs = Number(words[0])
@@ -158,7 +158,7 @@ export class SessionConversation {
       const position = namedOf(of)
       lines.push(
         ...this.#step({
-          type: 'named',
+          type: 'listed',
           topicId: TOPIC_ID,
           position: {
             partition,
@@ -167,14 +167,14 @@ export class SessionConversation {
             lastFetchedEpoch: Number(position['last'] ?? 5),
             logStartOffset: 0,
             partitionMaxBytes: Number(position['max'] ?? 1000),
-          } as Extract<SessionEvent, { type: 'named' }>['position'],
+          } as Extract<SessionEvent, { type: 'listed' }>['position'],
         }),
       )
     }
     const { wait, min, max } = named
     return [
       ...lines,
-      ...this.#step({ type: 'asked', maxWaitMs: Number(wait ?? 500), minBytes: Number(min ?? 1), maxBytes: Number(max ?? 1000) }),
+      ...this.#step({ type: 'requestEnded', maxWaitMs: Number(wait ?? 500), minBytes: Number(min ?? 1), maxBytes: Number(max ?? 1000) }),
     ]
   }
 
@@ -187,8 +187,8 @@ export class SessionConversation {
     })
   }
 
-  #tell(copy: Copy, type: 'roleChanged' | 'replicasChanged' | 'written' | 'highWatermarkMoved' | 'logStartMoved'): string[] {
-    const partition = this.#watched.get(copy)
+  #tell(replica: Replica, type: 'roleChanged' | 'replicasChanged' | 'written' | 'highWatermarkMoved' | 'logStartMoved'): string[] {
+    const partition = this.#watched.get(replica)
     return partition === undefined ? [] : this.#step({ type, partition })
   }
 
@@ -207,25 +207,25 @@ export class SessionConversation {
       case 'endWait':
         for (const timer of this.#timers.filter(({ event }) => event.type === 'waited')) this.#timers.splice(this.#timers.indexOf(timer), 1)
         return []
-      case 'hold':
-        this.#timers.push({ atMs: this.#now + effect.ms, event: { type: 'held' } })
-        return [`hold ${effect.ms} ms`]
+      case 'throttle':
+        this.#timers.push({ atMs: this.#now + effect.ms, event: { type: 'throttleEnded' } })
+        return [`throttle ${effect.ms} ms`]
       case 'watch':
-        this.#watched.set(effect.partition.copy!, effect.partition)
+        this.#watched.set(effect.partition.replica!, effect.partition)
         return []
       case 'unwatch':
-        for (const [copy, partition] of this.#watched) if (partition === effect.partition) this.#watched.delete(copy)
+        for (const [replica, partition] of this.#watched) if (partition === effect.partition) this.#watched.delete(replica)
         return []
-      case 'note': {
+      case 'recordFetch': {
         const { partition } = effect
-        const isAccepted = !(partition.copy as Copy).rejects
+        const isAccepted = !(partition.replica as Replica).rejects
         return [
-          `note p${partition.partition} offset=${partition.position.fetchOffset}`,
-          ...this.#step({ type: 'noted', partition, isAccepted }),
+          `recordFetch p${partition.partition} offset=${partition.position.fetchOffset}`,
+          ...this.#step({ type: 'fetchRecorded', partition, isAccepted }),
         ]
       }
-      case 'measure':
-        return [`measure p${effect.partition.partition}`]
+      case 'reportLogEnd':
+        return [`reportLogEnd p${effect.partition.partition}`]
       case 'yield':
         return [`yield p${effect.partition.partition}`]
       case 'read':
@@ -235,23 +235,23 @@ export class SessionConversation {
     }
   }
 
-  #read({ answer, partition, maxBytes }: Extract<SessionEffect, { type: 'read' }>): string[] {
+  #read({ response, partition, maxBytes }: Extract<SessionEffect, { type: 'read' }>): string[] {
     const { position } = partition
-    const copy = partition.copy as Copy
-    const bytes = Math.min(maxBytes, copy.log.writtenOffset - position.fetchOffset)
-    const done = () => this.#step({ type: 'read', answer, partition, position, copy, result: [Buffer.alloc(bytes)] })
-    if (!copy.isSlow) return done()
+    const replica = partition.replica as Replica
+    const bytes = Math.min(maxBytes, replica.log.writtenOffset - position.fetchOffset)
+    const done = () => this.#step({ type: 'read', response, partition, position, replica, result: [Buffer.alloc(bytes)] })
+    if (!replica.isSlow) return done()
     this.#reads.push(done)
     return [`read p${partition.partition}`]
   }
 }
 
-function textOf({ answer: { request, partitions } }: Extract<SessionEffect, { type: 'send' }>): string {
-  const lines = [...partitions.values()].map(answer => `p${answer.partitionIndex} ${textOfPartition(answer)}`)
-  return `answer ${request}: ${lines.join(', ') || 'no change'}`
+function textOf({ response: { request, partitions } }: Extract<SessionEffect, { type: 'send' }>): string {
+  const lines = [...partitions.values()].map(response => `p${response.partitionIndex} ${textOfPartition(response)}`)
+  return `response ${request}: ${lines.join(', ') || 'no change'}`
 }
 
-function textOfPartition({ errorCode = 0, divergingEpoch, records, highWatermark, logStartOffset }: PartitionAnswer): string {
+function textOfPartition({ errorCode = 0, divergingEpoch, records, highWatermark, logStartOffset }: PartitionResponse): string {
   if (errorCode !== 0) return `${errorName(errorCode)} start=${logStartOffset}`
   if (divergingEpoch !== undefined) return `diverging epoch=${divergingEpoch.epoch} end=${divergingEpoch.endOffset}`
   const bytes = (records as readonly Buffer[]).reduce((sum, chunk) => sum + chunk.length, 0)

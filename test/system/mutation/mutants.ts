@@ -426,8 +426,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a late answer is applied to a log that has changed',
     file: 'src/raft/core/following.ts',
-    text: 'answer.fetchOffset === log.endOffset && answer.lastEpoch === lastEpochOf(log)',
-    replacement: 'answer.fetchOffset === log.endOffset',
+    text: 'response.fetchOffset === log.endOffset && response.lastEpoch === lastEpochOf(log)',
+    replacement: 'response.fetchOffset === log.endOffset',
     caughtBy: 'test/raft/core/scenarios.test.ts',
   },
   {
@@ -461,7 +461,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a process that was paused blames its leader for the silence',
     file: 'src/raft/core/raft.ts',
-    text: '  if (stoodStill) startTimersAnew(at)\n',
+    text: '  if (wasPaused) restartTimers(at)\n',
     replacement: '',
     caughtBy: 'test/raft/core/scenarios.test.ts',
   },

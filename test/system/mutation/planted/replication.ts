@@ -26,8 +26,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a flushed offset counts beyond the last checked fetch',
     file: 'src/replication/leader/leader.ts',
-    text: 'return Math.min(fetchOffset, promisedOffset)',
-    replacement: 'return fetchOffset < 0 ? fetchOffset : promisedOffset',
+    text: 'return Math.min(fetchOffset, acknowledgedOffset)',
+    replacement: 'return fetchOffset < 0 ? fetchOffset : acknowledgedOffset',
     caughtBy: 'test/replication/leader/scenarios.test.ts',
   },
   {
@@ -54,7 +54,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a replica that changes again before it has settled stays as it is',
     file: 'src/replication/lifecycle.ts',
-    text: 'if (lifecycle.isDue) settle(at)\n  else if',
+    text: 'if (lifecycle.isDue) reconcile(at)\n  else if',
     replacement: 'if',
     caughtBy: 'test/replication/lifecycle/scenarios.test.ts',
   },
@@ -66,17 +66,17 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     caughtBy: 'test/node/cluster/three-nodes.test.ts',
   },
   {
-    name: 'a follower does not repeat a promise that may be lost',
+    name: 'a follower does not repeat an ack that may be lost',
     file: 'src/replication/follower/follower.ts',
-    text: '  repeatPromises(at)\n',
+    text: '  resendAcks(at)\n',
     replacement: '',
     caughtBy: 'test/replication/follower/scenarios.test.ts',
   },
   {
     name: 'a slow answer takes the changes that a later fetch asks for',
     file: 'src/replication/leader/follower-session.ts',
-    text: 'return namedIn <= request\n',
-    replacement: 'return namedIn <= request + 1\n',
+    text: 'return listedIn <= request\n',
+    replacement: 'return listedIn <= request + 1\n',
     caughtBy: 'test/replication/session/scenarios.test.ts',
   },
 ]

@@ -6,7 +6,7 @@ import { ProtocolError } from '../../protocol/errors.ts'
 import { PackError, pack, type Unpacked, unpack } from '../../util/pack.ts'
 import type { Uuid } from '../../util/uuid.ts'
 
-export interface PartitionPromise {
+export interface PartitionAck {
   readonly topicId: Uuid
   readonly partition: number
   readonly leaderEpoch: number
@@ -17,27 +17,27 @@ const TYPE = 1
 const VERSION = 1
 const MAX_BYTES = 4 * 1024 * 1024
 /** The most promises in one message. After a restart there is one for every partition at once. */
-export const MAX_PROMISES = 20_000
+export const MAX_ACKS = 20_000
 
-export function encodePromises(brokerEpoch: number, promises: readonly PartitionPromise[]): Buffer {
-  const list = promises.map(({ topicId, partition, leaderEpoch, ackableOffset }) => [topicId, partition, leaderEpoch, ackableOffset])
+export function encodeAcks(brokerEpoch: number, acks: readonly PartitionAck[]): Buffer {
+  const list = acks.map(({ topicId, partition, leaderEpoch, ackableOffset }) => [topicId, partition, leaderEpoch, ackableOffset])
   return pack(TYPE, VERSION, [brokerEpoch, list])
 }
 
 /** @throws ProtocolError */
-export function decodePromises(payload: Buffer): { brokerEpoch: number; promises: PartitionPromise[] } {
+export function decodeAcks(payload: Buffer): { brokerEpoch: number; acks: PartitionAck[] } {
   try {
     const { type, version, fields } = unpack(payload, 'promises', MAX_BYTES)
     const [brokerEpoch, list] = fields
     if (type !== TYPE || version !== VERSION || !isInteger(brokerEpoch) || !Array.isArray(list)) throw new PackError('promises: malformed')
-    return { brokerEpoch, promises: (list as readonly Unpacked[]).map(readPromise) }
+    return { brokerEpoch, acks: (list as readonly Unpacked[]).map(readAck) }
   } catch (error) {
     if (error instanceof PackError) throw new ProtocolError(error.message)
     throw error
   }
 }
 
-function readPromise(fields: Unpacked): PartitionPromise {
+function readAck(fields: Unpacked): PartitionAck {
   const [topicId, partition, leaderEpoch, ackableOffset] = Array.isArray(fields) ? (fields as readonly Unpacked[]) : []
   if (typeof topicId !== 'string' || !isInteger(partition) || !isInteger(leaderEpoch) || !isInteger(ackableOffset))
     throw new PackError('promises: malformed')
@@ -49,26 +49,26 @@ function isInteger(value: Unpacked | undefined): value is number {
 }
 
 /** Collects things for several destinations, and passes on those of each destination together at the end of the turn. */
-export class Gathering<T> {
+export class TurnBatcher<T> {
   readonly #clock: Clock
-  readonly #give: (to: number, things: ReadonlySet<T>) => void
-  #things = new Map<number, Set<T>>()
+  readonly #deliver: (to: number, items: ReadonlySet<T>) => void
+  #items = new Map<number, Set<T>>()
 
-  constructor(clock: Clock, give: (to: number, things: ReadonlySet<T>) => void) {
+  constructor(clock: Clock, deliver: (to: number, items: ReadonlySet<T>) => void) {
     this.#clock = clock
-    this.#give = give
+    this.#deliver = deliver
   }
 
-  add(to: number, thing: T): void {
-    if (this.#things.size === 0) this.#clock.turn(() => this.#giveAll())
-    const things = this.#things.get(to)
-    if (things === undefined) this.#things.set(to, new Set([thing]))
-    else things.add(thing)
+  add(to: number, item: T): void {
+    if (this.#items.size === 0) this.#clock.turn(() => this.#deliverAll())
+    const items = this.#items.get(to)
+    if (items === undefined) this.#items.set(to, new Set([item]))
+    else items.add(item)
   }
 
-  #giveAll(): void {
-    const all = this.#things
-    this.#things = new Map()
-    for (const [to, things] of all) this.#give(to, things)
+  #deliverAll(): void {
+    const all = this.#items
+    this.#items = new Map()
+    for (const [to, items] of all) this.#deliver(to, items)
   }
 }

@@ -1,4 +1,4 @@
-// Common troubles at the same time: the topic is deleted and created again, replicas are removed and added again, leaders change (also
+// Common faults at the same time: the topic is deleted and created again, replicas are removed and added again, leaders change (also
 // uncleanly), records expire and are deleted, the disk is full or slow, bits flip. None of these may stop a broker.
 import { expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
@@ -86,7 +86,7 @@ async function flipBit({ env }: LabBroker, where: number): Promise<void> {
   await file.close()
 }
 
-test.each(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))('no broker stops because of common troubles (seed %i)', async seed => {
+test.each(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))('no broker stops because of common faults (seed %i)', async seed => {
   const lab = await live(seed)
   expect(lab.world.failures).toEqual([])
 })
