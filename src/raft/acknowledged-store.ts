@@ -1,5 +1,6 @@
-// Stores the offsets of core/acknowledged.ts and core/history.ts across restarts, under "raft/acknowledged" in `meta`. Nothing waits for
-// them: they travel with the next synced write of the metadata log or of a partition, or else are written alone.
+// Stores the voters' acknowledged offsets (core/acknowledged.ts) and this node's committed offset (core/history.ts) in the `meta` database,
+// under "raft/acknowledged". No caller waits for this write. The offsets are added to the next synced write of the database, or are written
+// separately if none comes.
 import { type Clock, isFullDisk, type Kv, type KvOperation } from '../env/env.ts'
 import { pack, type Unpacked, unpack } from '../util/pack.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
@@ -9,21 +10,21 @@ const KEY = Buffer.from('raft/acknowledged')
 const ACKNOWLEDGED = 3
 const VERSION = 1
 /**
- * Shortest time between two writes of their own, in milliseconds. The next synced write of `meta` must first make such a write durable
- * (`Kv.batch`). If each change of the metadata log were followed by one, all changes would wait for the disk twice.
+ * Minimum interval between two separate writes of the offsets. The next synced write must first flush such a write (`Kv.batch`), so writing
+ * the offsets after every metadata change would make each change wait for two flushes.
  */
 const PAUSE_MS = 500
-/** After a synced write that took longer than `afterMs`, the rest lasts this many times as long: the next one of a failover comes soon. */
+/** If a synced write takes longer than `afterMs`, separate writes pause for `times` as long, to keep the disk free during a failover. */
 const SLOW_DISK_PAUSE = { afterMs: 100, times: 4 }
 
 export interface StoredOffsets {
   readonly acknowledged: readonly Acknowledged[]
-  /** Undefined if an older release wrote last. */
+  /** Undefined if nothing is stored, or if an older release stored the offsets. */
   readonly committed: Committed | undefined
 }
 
 export class AcknowledgedStore {
-  /** `meta`, whose synced writes also store the offsets that have changed. */
+  /** A wrapper around the `meta` database that adds the changed offsets to every synced write. */
   readonly meta: Kv
   readonly #meta: Kv
   readonly #clock: Pick<Clock, 'now'>
@@ -31,7 +32,7 @@ export class AcknowledgedStore {
   #isWritten = true
   #writing: Promise<void> | undefined
   #pausedUntil = Number.NEGATIVE_INFINITY
-  /** On a slow disk the offsets are synced at once, so that the next vote or entry need not wait for that flush. */
+  /** True if the last synced write was slow. The offsets are then synced at once, so that the next vote or entry need not flush them. */
   #isDiskSlow = false
 
   private constructor(meta: Kv, clock: Pick<Clock, 'now'>, read: StoredOffsets) {

@@ -10,10 +10,10 @@ import type { EntryBatch } from './store.ts'
 import { packEpochs, unpackEpochs } from './voter-entry.ts'
 
 const VERSION = 1
-/** Longer than any message. The longest is a fetch response with one proposal, which may have 16 MiB. */
+/** Upper limit for the size of a message. The largest real one is a fetch response with a proposal of 16 MiB. */
 export const MAX_MESSAGE_BYTES = 32 * 1024 * 1024
 
-/** A number is never reused for another message. */
+/** The type number of each message on the wire. A number is never reused. */
 const NUMBERS = {
   preVote: 1,
   preVoteAnswer: 2,
@@ -149,7 +149,7 @@ function logAndVoter(f: Fields) {
   return { ...known, ...(f.isOver ? {} : { voterHadOffset: f.count() }), ...(f.isOver ? {} : { history: f.history() }) }
 }
 
-/** Optional fields up to the last one that is set. Each comes with the value that stands for it if only a later one is set. */
+/** Encodes the optional fields at the end of a message. Unset fields are omitted, or written as `empty` if a later field is set. */
 function trailing(...fields: readonly (readonly [value: Packable | undefined, empty: Packable])[]): Packable[] {
   return fields.slice(0, fields.findLastIndex(([value]) => value !== undefined) + 1).map(([value, empty]) => value ?? empty)
 }
@@ -175,7 +175,7 @@ class Fields {
     this.#fields = fields
   }
 
-  /** True if there are no more fields, because an older release sent the message. */
+  /** True if all fields have been read. Optional fields at the end of a message may be missing. */
   get isOver(): boolean {
     return this.#next >= this.#fields.length
   }

@@ -1,4 +1,4 @@
-// Describes the quorum with wall-clock times: all voters, even if nothing is known of them, and the observers.
+// Builds the data for DescribeQuorum, with wall-clock times. It lists the observers and all voters, even those that have never fetched.
 import type { Clock } from '../env/env.ts'
 import type { QuorumDescription, QuorumReplica } from './core/quorum.ts'
 import { describe, type RaftState } from './core/raft.ts'
@@ -21,7 +21,7 @@ export function describeQuorum(state: RaftState, clock: Clock): QuorumDescriptio
   return { leaderId, epoch, highWatermark, voters: voters.sort(byId), observers: observers.sort(byId) }
 }
 
-/** A node has one disk, so only the directory that fetched last is described. An older one is described only while it is a voter. */
+/** True if the same node id has since fetched with another directory. The observer's disk was then replaced, and it is not listed. */
 function isReplacedBy(observer: QuorumReplica, { nodeId, lastFetchMs }: QuorumReplica): boolean {
   return nodeId === observer.nodeId && lastFetchMs > observer.lastFetchMs
 }

@@ -1,5 +1,5 @@
-// Runs the quorum's core: it performs the core's effects and passes events to it. It connects the core with the disk (writer.ts), messages,
-// timers and the listener above. A quorum of one works in the same way: it elects itself, sends no messages and needs no timers.
+// The I/O around the Raft state machine (core/raft.ts). The driver feeds it events, and performs its effects on the disk (writer.ts), the
+// network, the timers and the QuorumListener. A single voter runs the same code: it elects itself, and needs no messages or timers.
 import { type Env, type Kv, nextTurn, type Timer, type WhenFull } from '../env/env.ts'
 import { KafkaError, NOT_CONTROLLER } from '../protocol/errors.ts'
 import { assert, unreachable } from '../util/assert.ts'
@@ -34,13 +34,13 @@ export const RAFT_NOTICE = 1
 /** Approximate size of one fetch response. */
 const RESPONSE_BYTES = 1024 * 1024
 const DELIVERED_AT_ONCE = 10_000
-/** A timer of an idle process is less late than this. */
+/** A timer that fires more than this late shows that the process was busy. */
 const LATE_TIMER_MS = 3
 const NOTHING = Buffer.alloc(0)
 const SNAPSHOT_EVERY_ENTRIES = 20_000
 const SNAPSHOT_EVERY_BYTES = 16 * 1024 * 1024
 
-/** The sender of a message, as proven by its connection, and the way to answer it. */
+/** The sender of a message, as identified by its connection, and the means to respond on that connection. */
 export interface RaftSender {
   readonly nodeId: number
   readonly directoryId: string
@@ -57,27 +57,24 @@ export interface RaftDriverOptions {
   /** The node's data directory, which contains the vote file. */
   readonly directory: string
   readonly meta: Kv
-  /** Used for the vote file. `meta` was opened with the same function. */
+  /** Called if a write of the vote file finds the disk full. Pass the same function with which `meta` was opened. */
   readonly whenFull?: WhenFull
   readonly nodeId: number
   readonly directoryId: string
-  /**
-   * The voters with which the quorum was formed, or those in force when this node joined it.
-   * The node's snapshot and log may contain newer ones.
-   */
+  /** The quorum's initial voters, or its voters at the time when this node joined. The snapshot and the log may contain newer sets. */
   readonly voters: readonly Voter[]
-  /** Called with the new voters when other ones are in force. It is called from within the quorum, so it must not call the quorum. */
+  /** Called when the voter set changes. It runs inside a Raft step, so it must not call the driver. */
   readonly votersChanged?: (voters: readonly Voter[]) => void
   readonly transport: RaftTransport
   readonly fetchTimeoutMs: number
   readonly electionTimeoutMs: number
   /** Allows this node to vote although its data directory is an old copy (core/acknowledged.ts). */
   readonly acceptsOldCopy?: boolean
-  /** As in RaftOptions. */
+  /** A random positive id of this process (`RaftOptions.mark`). */
   readonly mark?: number
-  /** As in RaftOptions. */
+  /** True if a broker on this node acts on the committed entries. */
   readonly isBroker?: boolean
-  /** Called from within the quorum, again and again while another node has another history (core/history.ts). */
+  /** Called repeatedly, inside a Raft step, while another node has a conflicting history of the log (core/history.ts). */
   readonly metOtherHistory?: (other: OtherHistory) => void
   /** After this many entries, a snapshot of the state replaces the log. */
   readonly snapshotEveryEntries?: number | undefined
@@ -102,30 +99,30 @@ export class RaftDriver implements Quorum {
   #isBroken = false
   /** The voters that `votersChanged` announced last. */
   #knownVoters: readonly Voter[]
-  /** The leadership that the listener was informed of last. */
+  /** The last value that was passed to the listener's `leaderChanged`. */
   #leadership: Leadership
   #committedOffset = 0
   #committedEpoch = 0
-  /** Proposals of the current turn. They are appended together. */
+  /** The proposals of the current turn of the event loop. They are appended together. */
   #proposals: (readonly Uint8Array[])[] = []
   #proposedCount = 0
   #events: RaftEvent[] = []
   #isStepping = false
   #timer: Timer | undefined
   #timerAt = Number.POSITIVE_INFINITY
-  /** Handles the last message of each node that came before `start`. Its sender would repeat it only after some 250 ms. */
+  /** The last message from each node that arrived before `start`, deferred until then. Dropping it would cost about 250 ms for a retry. */
   readonly #early = new Map<number, () => void>()
-  /** The newest connection of each node that has sent us a message. */
   readonly #codec = new MessageCache()
+  /** The newest connection of each node that has sent us a message. */
   readonly #senders = new Map<number, RaftSender>()
   /** The last snapshot on disk. */
   #snapshot: { readonly endOffset: number; readonly epoch: number; readonly chunkCount: number } | undefined
   #entriesSinceSnapshot = 0
   #bytesSinceSnapshot = 0
   #savingSnapshot: Promise<void> | undefined
-  /** The calls of `confirm` that wait, the oldest first. */
+  /** The pending calls of `confirm`, the oldest first. */
   readonly #confirming: { readonly requestedAt: number; readonly settle: (isConfirmed: boolean) => void }[] = []
-  /** Settles `start` of a quorum of one. */
+  /** With a single voter, `start` waits on this promise until the node has elected itself. */
   #elected: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined
 
   /** @throws EnvError ECORRUPT if the data on disk is inconsistent */
@@ -167,7 +164,7 @@ export class RaftDriver implements Quorum {
     this.#leadership = { epoch: vote.epoch, leaderId: -1, isLeader: false }
   }
 
-  /** The voters in force: the newest set in this node's log, committed or not. */
+  /** The current voters: the newest set in this node's log, committed or not. */
   get voters(): readonly Voter[] {
     return this.#state.voters
   }
@@ -187,7 +184,7 @@ export class RaftDriver implements Quorum {
   get votedFor(): number {
     return this.#state.votedFor
   }
-  /** The time for which no majority of the voters has shown that it follows this node; Infinity if this node does not lead. */
+  /** Milliseconds since a majority last confirmed this node as its leader; Infinity if this node is not the leader. */
   get unconfirmedMs(): number {
     return Math.max(0, this.#env.clock.now() - majorityFollowedAt(this.#state))
   }
@@ -200,7 +197,7 @@ export class RaftDriver implements Quorum {
   get isOftenCutOff(): boolean {
     return isOftenCutOff(this.#state, this.#env.clock.now())
   }
-  /** The delay with which this node's timers and its leader's answers have come repeatedly, in milliseconds (src/env/lateness.ts). */
+  /** The recurring delay of this node's timers and of the leader's responses, in milliseconds (src/env/lateness.ts). */
   get delayMs(): number {
     return delayOf(this.#state)
   }
@@ -208,17 +205,17 @@ export class RaftDriver implements Quorum {
     return this.#committedOffset
   }
   /**
-   * If not 0, this data directory is an old copy: according to other nodes, it once had all entries before this offset on disk,
-   * and has lost some.
+   * 0 unless this data directory is an old copy, such as a restored backup. Then it is the offset up to which this node had acknowledged
+   * entries before it lost them.
    */
   get lostOffset(): number {
     return this.#state.lostOffset
   }
-  /** True if this node leads, or its leader has found that both have the same history. */
+  /** True if this node is the leader, or the leader has confirmed that their logs do not conflict (core/history.ts). */
   get hasLeadersHistory(): boolean {
     return this.isLeader || isLeadersHistory(this.#state) === true
   }
-  /** `meta`. A synced write to this one also stores how much of the log is committed. */
+  /** A wrapper around the `meta` database. Every synced write through it also stores the committed offset of the metadata log. */
   get meta(): Kv {
     return this.#offsetStore.meta
   }
@@ -227,8 +224,8 @@ export class RaftDriver implements Quorum {
   }
 
   /**
-   * A quorum of one leads when this has settled. In others, an election may still be needed,
-   * and entries committed after the snapshot are not known yet.
+   * Loads the snapshot and joins the quorum. A single voter is the leader when the promise resolves. With several voters, there may be no
+   * leader yet, and the entries after the snapshot are delivered later.
    */
   async start(listener: QuorumListener): Promise<void> {
     assert(this.#phase === 'new', `started when ${this.#phase}`)
@@ -293,12 +290,14 @@ export class RaftDriver implements Quorum {
     this.#step({ type: 'peerConnected', nodeId })
   }
 
-  /** Another node says who leads, and how far the log is committed. The core checks this, but does not trust it. */
+  /** Passes on a gossip hint about the leader and its committed offset. The hint is verified with a fetch request before it is used. */
   hinted(hint: { readonly epoch: number; readonly leaderId: number; readonly committedOffset: number }): void {
     this.#step({ type: 'hinted', epoch: hint.epoch, leaderId: hint.leaderId, committedOffset: hint.committedOffset })
   }
 
-  /** Settles with true when a majority has followed this node after the call, and with false when this node does not lead. */
+  /**
+   * Checks that this node is still the leader. Resolves to true once a majority has confirmed it after this call, or to false if it is not.
+   */
   confirm(): Promise<boolean> {
     if (!this.isLeader) return Promise.resolve(false)
     return new Promise(settle => {
@@ -307,7 +306,7 @@ export class RaftDriver implements Quorum {
     })
   }
 
-  /** Call it before a decision that may take long. Settles when a majority has heard of it, or this node does not lead. */
+  /** Call it before computing a large metadata change. Resolves when a majority has been told, or when this node is not the leader. */
   async announceLargeChange(): Promise<void> {
     this.#step({ type: 'largeChange' })
     await this.confirm()
@@ -325,13 +324,13 @@ export class RaftDriver implements Quorum {
   }
 
   /**
-   * Leader only. It must not be called from within the quorum.
-   * @returns the offset after the change, which is committed like any proposal; or the reason why it cannot be made
+   * Adds or removes a voter. Leader only, and not from inside a callback of the quorum.
+   * @returns the log end offset after the change, which is committed like any proposal; or the reason for a refusal
    */
   changeVoters(change: VoterChange): number | ChangeRefusal {
     assert(!this.#isStepping, 'the voters are changed from inside of the quorum')
     if (this.#phase !== 'running') return { why: 'notLeading' }
-    // The log must take this turn's proposals first: `propose` has already returned their offsets.
+    // Append the queued proposals first, because `propose` has already returned their offsets.
     this.#appendProposals(this.epoch)
     const refusal = refusalOf(this.#state, change, this.#env.clock.now())
     if (refusal !== undefined) return refusal
@@ -340,14 +339,15 @@ export class RaftDriver implements Quorum {
   }
 
   /**
-   * Empties the log, unless the leader that has another history is lost meanwhile. The listener gets an empty snapshot.
-   * @param prepare  gets the log as it is on disk, before it is emptied
+   * Discards this node's log because it conflicts with the leader's. The listener gets an empty snapshot. Does nothing if that leader is
+   * lost meanwhile.
+   * @param prepare  called with the stored log before it is discarded
    */
   async giveUpHistory(prepare: (log: Pick<LoadedLog, 'snapshot' | 'batches'>) => Promise<void>): Promise<void> {
     while (this.#savingSnapshot !== undefined) await this.#savingSnapshot
     await prepare(await this.#store.read())
     if (this.#savingSnapshot !== undefined) return
-    // The node has no old copy, although its log will be shorter than the other voters remember.
+    // Suppress the error about an old copy: the log is about to shrink on purpose.
     this.#hasLoggedOldCopy = true
     this.#step({ type: 'historyGivenUp', voters: this.#options.voters })
   }
@@ -377,7 +377,7 @@ export class RaftDriver implements Quorum {
     this.#proposals = []
     this.#proposedCount = 0
     if (proposals.length === 0) return
-    // If the leader lost its epoch before it could append these proposals, they were never in any log.
+    // If this node has lost the leadership since `propose`, the proposals are dropped. No log contains them.
     if (this.#state.role === 'leader' && this.#state.epoch === epoch) this.#step({ type: 'proposed', proposals })
   }
 
@@ -495,7 +495,7 @@ export class RaftDriver implements Quorum {
     this.#listener!.snapshotLoaded(isWithVoters ? { endOffset, epoch, chunks: chunks.slice(1) } : snapshot)
   }
 
-  /** Sends to voters over our own connection to them. Other nodes get the message over their connection to us. */
+  /** Sends to a voter over this node's outgoing connection, and to an observer over the connection that the observer opened. */
   #send(message: RaftMessage): void {
     const { to } = message
     const bytes = [this.#codec.encode(message)]
@@ -514,7 +514,7 @@ export class RaftDriver implements Quorum {
     const { epoch, log } = this.#state
     const { generation } = log
     const batches = await this.#store.readBatches(response.fetchOffset, { endOffset: this.#tail.startOffset, maxBytes: RESPONSE_BYTES })
-    // A snapshot may have replaced these entries meanwhile. The follower then asks again.
+    // A snapshot may have replaced these entries during the read. Then nothing is sent, and the follower retries.
     const isStale = this.#state.epoch !== epoch || log.generation !== generation || batches[0]?.baseOffset !== response.fetchOffset
     if (!isStale && this.#isRunning()) this.#send({ ...response, batches })
   }
@@ -558,7 +558,7 @@ export class RaftDriver implements Quorum {
     this.#tail.trim(batch => this.#canEvict(batch))
   }
 
-  /** True if the batch is on disk and committed. It must also be readable from the store, or no longer be needed by the core. */
+  /** True if the batch can be dropped from memory: it is committed and flushed, and either readable from disk or before the log start. */
   #canEvict(batch: EntryBatch): boolean {
     if (endOf(batch) > Math.min(this.#committedOffset, this.#writer.endOffset)) return false
     return batch.baseOffset >= this.#store.startOffset || batch.baseOffset < this.#state.log.startOffset
@@ -585,7 +585,8 @@ export class RaftDriver implements Quorum {
     this.#timer = this.#env.clock.setTimer(Math.max(0, at - this.#env.clock.now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY
       const tick = () => this.#step({ type: 'tick' })
-      // Timers run before sockets are read. Messages that came while the process was busy must count before any node is found silent.
+      // Node.js runs timers before it reads sockets. After a busy period, read the waiting messages first, so that no peer times out
+      // wrongly.
       if (this.#env.clock.now() - at > LATE_TIMER_MS) this.#env.clock.turn(tick)
       else tick()
     })

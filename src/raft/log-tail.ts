@@ -4,7 +4,7 @@ import { assert } from '../util/assert.ts'
 import { keepTogether } from '../util/kept-bytes.ts'
 import type { EntryBatch } from './store.ts'
 
-/** Bytes of older entries that are kept if other nodes may need them. */
+/** Bytes of committed and flushed entries that stay in memory for followers. */
 const KEPT_BYTES = 1024 * 1024
 
 export class LogTail {
@@ -54,7 +54,7 @@ export class LogTail {
     this.#endOffset = offset
   }
 
-  /** The batches from one offset to another. Both offsets must be ends of batches. */
+  /** The batches from `fromOffset` up to `endOffset`. Both offsets must be batch boundaries. */
   between(fromOffset: number, endOffset: number): readonly EntryBatch[] {
     assert(fromOffset >= this.startOffset, `entries from ${fromOffset} asked for, kept from ${this.startOffset}`)
     return this.#batches.slice(this.#indexOf(fromOffset), this.#indexOf(endOffset))
@@ -74,14 +74,14 @@ export class LogTail {
     this.#keptBytes = KEPT_BYTES
   }
 
-  /** Offset at which the entries in memory would begin if only the size limit counted. */
+  /** The start offset that the tail would have after trimming it to the size limit, if every batch could be evicted. */
   get boundedStartOffset(): number {
     let [first, bytes] = [0, this.#bytes]
     while (bytes > this.#keptBytes) bytes -= sizeOf(this.#batches[first++]!)
     return this.#batches[first]?.baseOffset ?? this.#endOffset
   }
 
-  /** Removes the oldest batches beyond the size limit, as far as `mayGo` allows it. */
+  /** Evicts the oldest batches until the size limit is met, or until `canEvict` refuses one. */
   trim(canEvict: (batch: EntryBatch) => boolean): void {
     let [count, bytes] = [0, this.#bytes]
     while (bytes > this.#keptBytes && count < this.#batches.length && canEvict(this.#batches[count]!))

@@ -1,8 +1,9 @@
-// In a quiet cluster, each fetch request and each response equals the one before. Coding them anew takes a sixth of the event loop's time.
+// Caches the last encoded and decoded message for each peer. In an idle cluster each fetch request and response equals the previous one,
+// and encoding and decoding them again would take a sixth of the event loop's time.
 import { type ConnectionEnds, decodeMessage, encodeMessage } from './codec.ts'
 import type { RaftMessage } from './messages.ts'
 
-/** A longer message has entries, and so does not come again. */
+/** Longer messages are not cached: they carry entries, so they do not repeat. */
 const MAX_CACHED_BYTES = 4096
 
 interface Coded {
@@ -10,7 +11,7 @@ interface Coded {
   readonly bytes: Buffer
 }
 
-/** The codec of one node. It keeps the last message to and from each other node, so callers must change neither messages nor bytes. */
+/** Encodes and decodes messages. Results are cached and shared, so callers must not modify the messages or the bytes. */
 export class MessageCache {
   readonly #sent = new Map<number, Coded>()
   readonly #received = new Map<number, Coded>()
@@ -28,7 +29,7 @@ export class MessageCache {
     const last = this.#received.get(ends.from)
     if (last?.message.directoryId === ends.directoryId && last.bytes.equals(bytes)) return last.message
     const message = decodeMessage(bytes, ends)
-    // The memory of the bytes belongs to the connection.
+    // Copy the bytes, because the connection reuses its buffer.
     if (bytes.length <= MAX_CACHED_BYTES) this.#received.set(ends.from, { message, bytes: Buffer.from(bytes) })
     return message
   }

@@ -1,15 +1,13 @@
-// The messages between voters and observers. Each is sent one way and is harmless if it is lost, late, repeated or out of order:
-// an answer repeats the request it belongs to, and a node that waits asks again.
-// KIP-595 (Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch), KIP-630 (FetchSnapshot), KIP-996 (pre-vote). Difference from Kafka:
-// the flushed offset is sent separately from the written one, so that no message waits for the disk.
+// The Raft messages between voters and observers. Each is a one-way message that may safely be lost, delayed, duplicated or reordered: a
+// response identifies its request, and a node that gets no response retries. The `type` of a response ends in `Answer`, as in
+// test/golden/nodes.
+// Sources: KIP-595 (Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch), KIP-630 (FetchSnapshot), KIP-996 (pre-vote).
+// Difference from Kafka: a follower reports its flushed offset separately from its fetch offset, so a fetch never waits for the disk.
 import type { Acknowledged } from './core/acknowledged.ts'
 import type { History, Split } from './core/history.ts'
 import type { EntryBatch } from './store.ts'
 
-/**
- * Fields of all messages. The receiver's driver sets `from` and `directoryId` from the identity that the connection proved,
- * not from the message.
- */
+/** The fields that all messages have. `from` and `directoryId` are not sent: the receiver takes them from the connection's handshake. */
 interface Envelope {
   readonly from: number
   /** The sender's data directory. A voter is identified by its node id and its directory. */
@@ -24,14 +22,14 @@ interface LogAndVoter {
   readonly lastEpoch: number
   /** End offset of the candidate's log. */
   readonly endOffset: number
-  /** Directory of the voter that is asked. A node with a blank disk and the same id has no vote. */
+  /** The directory id that the candidate expects the receiver to have. A node with the same node id but a new disk must not vote. */
   readonly voterDirectoryId: string
   /**
-   * All entries before it were committed and on the receiver's disk, as far as the candidate knows. Missing if nothing is known.
-   * Older releases do not have this field.
+   * The committed offset that the receiver is known to have flushed in the past. If the receiver's log is shorter now, it has lost data.
+   * Missing if the candidate knows no such offset, or runs an older release.
    */
   readonly voterHadOffset?: number
-  /** The candidate's log. Older releases do not have this field. */
+  /** A summary of the candidate's log (core/history.ts). Older releases do not send it. */
   readonly history?: History
 }
 
@@ -47,7 +45,7 @@ export interface PreVoteResponse extends Envelope {
   readonly granted: boolean
   /** Leader of `epoch`; -1 if unknown. */
   readonly leaderId: number
-  /** True if the sender refuses because its vote in `epoch` is on its way to a disk that has not stalled. */
+  /** True if the sender refuses because its vote in `epoch` is still being saved or delivered. Not set if its disk has stalled. */
   readonly isVoting?: boolean
 }
 
@@ -66,7 +64,7 @@ export interface VoteResponse extends Envelope {
 /** The sender leads `epoch`. Repeated for voters that do not fetch. */
 export interface BeginQuorumEpoch extends Envelope {
   readonly type: 'beginQuorumEpoch'
-  /** The leader begins a large change (core/large-changes.ts). Older releases do not have this field. */
+  /** True if the leader is starting a large metadata change (core/large-changes.ts). Older releases do not send it. */
   readonly hasLargeChange?: boolean
 }
 
@@ -76,7 +74,7 @@ export interface EndQuorumEpoch extends Envelope {
   readonly successors: readonly number[]
 }
 
-/** The state of a follower's or observer's log. The leader answers when something has changed, or after a short time. */
+/** A follower or observer requests new entries. The leader responds when its log or high watermark moves, or after a short wait. */
 export interface Fetch extends Envelope {
   readonly type: 'fetch'
   /** End offset of the sender's log, flushed or not. */
@@ -86,11 +84,11 @@ export interface Fetch extends Envelope {
   /** At most `fetchOffset`. All entries before it would survive a power cut. */
   readonly flushedOffset: number
   readonly highWatermark: number
-  /** The sender's log. Older releases do not have this field. */
+  /** A summary of the sender's log (core/history.ts). Older releases do not send it. */
   readonly history?: History
 }
 
-/** A flush has finished while a fetch request waits at the leader. It gets no answer, and the next fetch repeats the information. */
+/** Reports a new flushed offset while the fetch request is parked at the leader. It needs no response: the next fetch repeats it. */
 export interface FlushReport extends Envelope {
   readonly type: 'flushReport'
   readonly fetchOffset: number
@@ -99,18 +97,18 @@ export interface FlushReport extends Envelope {
 }
 
 /**
- * Answer to a request (fetch or fetchSnapshot) of another epoch, or to one sent to a node that does not lead.
- * Contains epoch and leader as the sender knows them.
+ * The response to a Fetch or FetchSnapshot request that has the wrong epoch, or that was sent to a node that is not the leader. It carries
+ * the epoch and the leader that the responding node knows.
  */
 export interface FetchRefused extends Envelope {
   readonly type: 'fetchRefused'
   readonly leaderId: number
 }
 
-/** Sent only by the leader of `epoch`, to a node that asked in that epoch. */
+/** The response to a fetch request. Only the leader of `epoch` sends it, and only for a request of the same epoch. */
 export interface FetchResponse extends Envelope {
   readonly type: 'fetchAnswer'
-  /** Repeats the request. The answer is valid only while the follower's log still ends at this offset. */
+  /** Copied from the request. The response is valid only while the follower's log still ends at this offset. */
   readonly fetchOffset: number
   readonly lastEpoch: number
   readonly highWatermark: number
@@ -121,24 +119,27 @@ export interface FetchResponse extends Envelope {
   readonly diverging: { readonly epoch: number; readonly endOffset: number } | null
   /** If not null, the follower needs entries that exist only in this snapshot. */
   readonly snapshot: SnapshotId | null
-  /** Whole proposals, from `fetchOffset` on. */
+  /** Complete batches, starting at `fetchOffset`. */
   readonly batches: readonly EntryBatch[]
-  /** How much each voter had on disk, including the receiver. Missing if nothing is known. Older releases do not have this field. */
+  /** The committed offset that each voter has flushed, the receiver included. Missing if none is known, and in older releases. */
   readonly acknowledged?: readonly Acknowledged[]
-  /** An observer has had the committed entries before it. Missing if none has had any. Older releases do not have this field. */
+  /** The highest committed offset that any observer has stored (`History.usedOffset`). Missing if 0, and in older releases. */
   readonly usedOffset?: number
-  /** Set if the receiver has another history. The other fields then say nothing about its log. Older releases do not have this field. */
+  /**
+   * Set if the receiver's log conflicts with the leader's in a way that truncation cannot fix (core/history.ts). The receiver must then
+   * ignore the entries and offsets in this response. Older releases do not send it.
+   */
   readonly split?: Split
 }
 
 export interface SnapshotId {
-  /** Exclusive. */
+  /** The offset after the last entry that the snapshot covers. */
   readonly endOffset: number
   /** Epoch of the entry before `endOffset`. */
   readonly epoch: number
 }
 
-/** Requests one chunk of that snapshot. */
+/** Requests one chunk of a snapshot. */
 export interface FetchSnapshot extends Envelope {
   readonly type: 'fetchSnapshot'
   readonly snapshot: SnapshotId

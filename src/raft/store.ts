@@ -1,8 +1,9 @@
-// The durable data of a quorum member, in the `meta` database: its vote (with a copy in the vote file), the log, and the last snapshot.
-// Keys under "raft/": vote · log/BASE (u64) · snapshot · chunk/END (u64) INDEX (u32). One log value contains the entries of one proposal,
-// so a proposal is on disk completely or not at all. Inconsistent data is refused when it is opened, with advice;
-// it is never repaired by guessing. The vote also contains how much of the log was on disk when it was written.
-// So a write that truncates the log below that offset also writes the vote, in the same batch.
+// Stores a node's Raft state in the `meta` database: the vote (with a copy in the vote file), the log, and the last snapshot.
+// - The keys under "raft/" are vote, log/BASE (u64), snapshot, and chunk/END (u64) INDEX (u32).
+// - One log value holds all entries of one proposal, so a proposal is stored atomically.
+// - The vote also records the log end offset, to detect a log that has lost its end. So a truncation below that offset rewrites the vote in
+//   the same batch.
+// - Inconsistent data makes `open` fail with advice for the operator. It is never repaired by guessing.
 import { type Disk, EnvError, type Kv, type KvOperation, type WhenFull } from '../env/env.ts'
 import { newerError, PackError, pack, unpack } from '../util/pack.ts'
 import type { QuorumSnapshot } from './core/quorum.ts'
@@ -12,7 +13,7 @@ import { readVoters } from './voter-entry.ts'
 /** The content of one write. After a crash, all of it has taken effect or none. */
 export interface LogWrite {
   readonly vote?: { readonly epoch: number; readonly votedFor: number } | undefined
-  /** Base offsets of batches on disk that must be deleted. They include all batches after the first of them. */
+  /** Base offsets of the stored batches to delete. They must form the end of the log. */
   readonly removed?: readonly number[]
   readonly append?: readonly EntryBatch[]
   /** End offset of the log after the write. */
@@ -24,7 +25,7 @@ export interface EntryBatch {
   readonly baseOffset: number
   readonly epoch: number
   readonly payloads: readonly Uint8Array[]
-  /** Only in the first batch of an epoch: the mark of the leader's process (core/history.ts). Older releases drop it. */
+  /** The random id of the leader's process (core/history.ts). Only the first batch of an epoch has it, and older releases drop it. */
   readonly mark?: number
 }
 
@@ -46,9 +47,9 @@ export interface LoadedLog {
 const BATCH = 1
 const SNAPSHOT = 2
 const VERSION = 1
-/** Limit for one read, because the store may copy everything it finds before it returns the first entry. */
+/** Limits one range read, because the database may load all matching values before it returns the first. */
 const MAX_READ_BATCHES = 1000
-/** More than any snapshot has. */
+/** An upper bound for reading all chunks of a snapshot whose chunk count is unknown. */
 const MAX_CHUNKS = 2 ** 32 - 1
 const NO_VOTE: Vote = { sequence: 0, epoch: 0, votedFor: -1, logEndOffset: 0 }
 
@@ -92,7 +93,7 @@ export class QuorumStore {
     return this.#startOffset
   }
 
-  /** Settles when everything is on disk, with the vote in both places. Only one write may be under way at a time. */
+  /** Resolves when the write is durable, with the vote in both the database and the vote file. Only one write may be in flight. */
   async write({ vote, removed = [], append = [], endOffset }: LogWrite): Promise<void> {
     const operations: KvOperation[] = removed.map(base => ({ type: 'delete', key: logKey(base) }))
     for (const { baseOffset, epoch, payloads, mark } of append) {
@@ -105,26 +106,26 @@ export class QuorumStore {
     if (isNewVote) await this.#file.write(this.#vote)
   }
 
-  /** Writes the same vote with the current end of the log. */
+  /** Records the log end offset in the stored vote, so that the next start can detect lost entries. */
   noteEnd(endOffset: number): Promise<void> {
     return this.write({ vote: this.#vote, endOffset })
   }
 
-  /** Settles when the snapshot is on disk. Other writes may be under way, but no other snapshot. Call `forgetBefore` afterwards. */
+  /** Resolves when the snapshot is on disk. Other writes may be in flight, but no other snapshot. Call `forgetBefore` afterwards. */
   async saveSnapshot(o: SnapshotParts): Promise<void> {
     await this.#writeChunks(o)
     await this.#meta.batch([snapshotOperation(o)], { sync: true })
     this.#startOffset = o.endOffset
   }
 
-  /** Deletes what was replaced by the snapshot that ends at this offset. A crash may undo the deletion. */
+  /** Deletes the batches and older snapshots before `endOffset`, where the new snapshot ends. A crash may undo the deletion. */
   async forgetBefore(endOffset: number): Promise<void> {
     await this.#meta.clear({ gte: Buffer.from(CHUNK_PREFIX), lt: chunkKey(endOffset, 0) })
     await this.#meta.clear({ gte: logKey(0), lt: logKey(endOffset) })
   }
 
   /**
-   * Replaces the whole log by the leader's snapshot. Settles when that is on disk. No other write may be under way.
+   * Replaces the whole log by the leader's snapshot. Resolves when that is on disk. No other write may be in flight.
    * A snapshot that ends at offset 0 empties the log.
    * @param o.removed  base offsets of the batches on disk that begin at or after its end
    */
@@ -158,7 +159,7 @@ export class QuorumStore {
     return this.#meta.get(chunkKey(endOffset, index))
   }
 
-  /** The snapshot and the batches that are on disk. No snapshot may be under way. */
+  /** Reads the stored snapshot and batches. Must not be called while a snapshot is being written. */
   async read(): Promise<Pick<LoadedLog, 'snapshot' | 'batches'>> {
     const snapshot = await this.#loadSnapshot()
     return { snapshot, batches: await this.#loadBatches(snapshot) }
@@ -173,7 +174,7 @@ export class QuorumStore {
     return { type: 'put', key: VOTE_KEY, value: encodeVote(this.#vote) }
   }
 
-  /** The keys of all batches, and of the snapshots that replace any. */
+  /** The keys of all batches and all snapshot chunks, except the chunks of the empty snapshot at offset 0. */
   async #keysOfLog(): Promise<Buffer[]> {
     const keys: Buffer[] = []
     const last = Number.MAX_SAFE_INTEGER
@@ -234,9 +235,9 @@ export class QuorumStore {
   }
 
   /**
-   * Release 0.1.0 could lose the chunks of a snapshot in a power cut. The data from which that snapshot was made still exists if its
-   * deletion did not take effect: the log from its beginning, or the previous snapshot and the log after it.
-   * @throws refusal if a part of it is missing
+   * Falls back to the previous snapshot, or to the whole log, if the newest snapshot is incomplete. Release 0.1.0 could lose snapshot
+   * chunks in a power cut. The fallback works if the power cut also undid the deletion of the older data.
+   * @throws `refusal` if the older data is incomplete too
    */
   async #loadSnapshotBefore(lostOffset: number, refusal: EnvError): Promise<QuorumSnapshot | undefined> {
     let endOffset = 0
@@ -256,7 +257,7 @@ export class QuorumStore {
       await this.#meta.batch([{ type: 'delete', key: SNAPSHOT_KEY }], { sync: true })
       return undefined
     }
-    // The epoch of the last entry before the snapshot's end was deleted with that entry. Other voters would ask for this epoch.
+    // The older snapshot's last epoch is no longer stored, so `epoch` is a guess. That is safe only if no other voter compares epochs.
     if (readVoters(chunks[0])?.length !== 1) throw refusal
     const snapshot = { endOffset, epoch, chunks }
     await this.#meta.batch([snapshotOperation(snapshot)], { sync: true })

@@ -5,9 +5,9 @@
 // - One event at a time, from one thread. Effects are performed in order. `step` changes the state in place.
 // - *Writes reach the disk in the order of their effects* (saveVote, append, truncate, installSnapshot), or together. A crash may lose the
 //   last writes, but never an earlier one without the later ones. So entries of an epoch are never on disk without that epoch.
-// - Only what depends on a write waits for the disk. The core holds such messages back (a granted vote, a candidacy,
+// - A message waits for the disk only if it depends on a write. The core holds such messages back (a granted vote, a candidacy,
 //   a flushed offset) and emits `send` when they may leave.
-// - After every step, the driver reads `nextDeadline(state)` and delivers a `tick` at that time. A later one does no harm.
+// - After every step, the driver reads `nextDeadline(state)` and delivers a `tick` at that time. A late tick does no harm.
 // - Times are monotonic milliseconds of the clock.
 import type { Lateness } from '../env/lateness.ts'
 import type { Acknowledged } from './core/acknowledged.ts'
@@ -16,11 +16,11 @@ import type { VoterChange } from './core/membership.ts'
 import type { FetchResponse, RaftMessage, SnapshotChunk, SnapshotId } from './messages.ts'
 import type { EntryBatch } from './store.ts'
 
-/** A voter is identified by both ids: a blank node with an old node id is not a voter. */
+/** A voter is identified by node id and directory id. A node that returns with an empty disk is no longer a voter. */
 export interface Voter {
   readonly nodeId: number
   readonly directoryId: string
-  /** Its internal address, if that was given when it was added. */
+  /** The address of the voter's internal listener, if one was given when the voter was added. */
   readonly address?: { readonly host: string; readonly port: number }
 }
 
@@ -28,22 +28,22 @@ export interface RaftOptions {
   readonly nodeId: number
   readonly directoryId: string
   /**
-   * The voters in force where the log begins: those of the snapshot, otherwise those with which the quorum was formed.
-   * If this node with its directory is not one of them, it is an observer.
+   * The voters at the log start offset: those in the snapshot, or the initial voters if there is no snapshot. A node that is not a voter
+   * (by id and directory) is an observer.
    */
   readonly voters: readonly Voter[]
   /**
-   * A follower considers its leader lost after this time without an answer.
-   * A leader resigns if a majority has not fetched for 1.5 times this time. Both grow on a busy machine (src/env/lateness.ts).
+   * A follower considers its leader lost after this long without a response. A leader resigns if a majority has not fetched for 1.5 times
+   * as long. Both timeouts grow on a busy machine (src/env/lateness.ts).
    */
   readonly fetchTimeoutMs: number
-  /** An election that is not decided is repeated after this time plus a random part of it. */
+  /** An election without a winner is retried after a random time between one and two of these timeouts. */
   readonly electionTimeoutMs: number
   /** The state on disk at the start. */
   readonly durable: DurableState
   /** Allows this node to vote although its data directory is an old copy (core/acknowledged.ts). Default: false. */
   readonly acceptsOldCopy?: boolean
-  /** A random positive integer that identifies this process in the epochs that it leads (core/history.ts). Default: none. */
+  /** A random positive id of this process. As leader, it stores the id in the first entry of its epoch (core/history.ts). Default: none. */
   readonly mark?: number
   /** True if a broker on this node acts on the committed entries. Default: false. */
   readonly isBroker?: boolean
@@ -60,18 +60,23 @@ export interface DurableState {
   /** Epoch of the entry before `startOffset`. */
   readonly startEpoch: number
   readonly batches: readonly EntryBatch[]
-  /** How much each voter had on disk, as this node knew it last. Default: nothing is known. */
+  /** The last known acknowledged offset of each voter (core/acknowledged.ts). Default: none. */
   readonly acknowledged?: readonly Acknowledged[]
   /** How much of the log was known to be committed. Default: only the snapshot. */
   readonly committed?: Committed | undefined
-  /** The epochs that the snapshot has replaced. Default: only that of its last entry is known. */
+  /** The epochs of the entries that the snapshot covers. Default: only the epoch of its last entry. */
   readonly epochs?: readonly MarkedEpoch[]
 }
 
-/** Another node has another history of the log. */
+/** Reports that node `nodeId` has a conflicting history of the metadata log (core/history.ts). */
 export interface OtherHistory extends Split {
   readonly nodeId: number
-  /** leader: that node has compared the histories · follower: it leads, but is of an older release · voter: it is a candidate. */
+  /**
+   * Which side detected the conflict:
+   * - leader: the other node, which is the leader.
+   * - follower: this node, because its leader runs an older release that does not check.
+   * - voter: this node, in the other node's vote request.
+   */
   readonly foundBy: 'leader' | 'follower' | 'voter'
 }
 
@@ -83,9 +88,9 @@ export type RaftEvent =
   /** A message for this node. `from` and `directoryId` are those of the connection. */
   | { readonly type: 'received'; readonly message: RaftMessage }
   | { readonly type: 'tick' }
-  /** The last saveVote with these values is on disk. Earlier votes need no event of their own. */
+  /** The write for the `saveVote` effect with these values has finished. Earlier votes need no event of their own. */
   | { readonly type: 'voteSaved'; readonly epoch: number; readonly votedFor: number }
-  /** All entries before this offset are on disk. `generation` is that of the log when the write began. */
+  /** All entries before `endOffset` are on disk. `generation` is the log's truncation count at the start of the write. */
   | { readonly type: 'flushed'; readonly endOffset: number; readonly generation: number }
   /** Leader only. Has no effect if `refusalOf` (core/membership.ts) returns a reason. */
   | { readonly type: 'votersChanged'; readonly change: VoterChange }
@@ -96,20 +101,20 @@ export type RaftEvent =
    * `startEpoch` is the epoch of the entry before.
    */
   | { readonly type: 'snapshotSaved'; readonly snapshot: SnapshotId; readonly startOffset: number; readonly startEpoch: number }
-  /** `refused`: nothing listens at its address any more. `restarted`: another process answered there. */
+  /** A peer's process has exited. `refused`: its address refuses connections. `restarted`: a new process listens there. */
   | { readonly type: 'peerLost'; readonly nodeId: number; readonly why: 'refused' | 'restarted' }
   /** There is a new connection to the node. Earlier messages may be lost, so they are repeated. */
   | { readonly type: 'peerConnected'; readonly nodeId: number }
   /**
-   * Information from outside the quorum's own messages, from any node: it may be old or wrong.
-   * It says that `leaderId` leads `epoch` and that all entries before `committedOffset` are committed.
+   * A gossip hint: some node claims that `leaderId` leads `epoch`, and that all entries before `committedOffset` are committed. The hint
+   * may be stale or wrong.
    */
   | { readonly type: 'hinted'; readonly epoch: number; readonly leaderId: number; readonly committedOffset: number }
-  /** A leader makes the voters show soon that they still follow (`majorityFollowedAt` in core/leading.ts). */
+  /** Makes a leader check now that a majority still follows it (`majorityFollowedAt` in core/leading.ts). */
   | { readonly type: 'probe' }
-  /** The leader is about to decide on a large change (core/large-changes.ts). */
+  /** The controller is about to compute a large metadata change, which may block the event loop (core/large-changes.ts). */
   | { readonly type: 'largeChange' }
-  /** Empties the log, if the leader has another history. `voters` are those with which the quorum was formed. */
+  /** Discards this node's log if it conflicts with the leader's history (core/history.ts). `voters` are the quorum's initial voters. */
   | { readonly type: 'historyGivenUp'; readonly voters: readonly Voter[] }
   /** Gives up the leadership if this node leads. */
   | { readonly type: 'resign' }
@@ -118,14 +123,14 @@ export type RaftEffect =
   /** Write the vote, and report `voteSaved` when it is on disk. After several in a row, the event for the last one is enough. */
   | { readonly type: 'saveVote'; readonly epoch: number; readonly votedFor: number }
   /**
-   * Add these batches to the log. They can be read at once, and are on disk when the next write ends.
-   * Each write, whatever it contains, ends with one `flushed` event that has the end offset and the generation of the log that it covered.
-   * Appends during a write go into the next one together.
+   * Append these batches to the log. They must be readable at once, and become durable with the next disk write. After each disk write, the
+   * driver delivers one `flushed` event with the end offset and log generation that the write covered. Appends that arrive during a write
+   * are grouped into the next one.
    */
   | { readonly type: 'append'; readonly batches: readonly EntryBatch[] }
   /**
-   * Remove all entries from `endOffset` on (the end of a batch). The removal needs a write even if nothing follows.
-   * The log then has this generation.
+   * Remove all entries from `endOffset` on, which is a batch boundary. The truncation must be written to disk even if no append follows.
+   * Later `flushed` events carry the new `generation`.
    */
   | { readonly type: 'truncate'; readonly endOffset: number; readonly generation: number }
   /**
@@ -136,40 +141,46 @@ export type RaftEffect =
   /** Send the message now. It is dropped if it cannot be delivered. */
   | { readonly type: 'send'; readonly message: RaftMessage }
   /**
-   * Send the answer with the batches from `answer.fetchOffset` on: at least one, up to a limit of the driver.
-   * If they must be read from disk first, and the log's generation or the node's epoch has changed by then, send nothing.
+   * Add the batches from `response.fetchOffset` on (at least one, up to the driver's size limit), and send the response. Drop it if the log
+   * is truncated or the epoch changes while the batches are read from disk.
    */
   | { readonly type: 'sendBatches'; readonly response: FetchResponse }
-  /** Send the answer with that chunk of the snapshot and the number of chunks. If the snapshot no longer exists, send `chunkCount` 0. */
+  /** Add the requested snapshot chunk and the chunk count, and send the response. If the snapshot is gone, send `chunkCount` 0. */
   | { readonly type: 'sendChunk'; readonly response: SnapshotChunk }
   /** All entries before this offset are committed (the high watermark, which never goes back). Comes after the append of these entries. */
   | { readonly type: 'committed'; readonly endOffset: number }
-  /** Repeated for as long as it holds. With `mustYield`, this node takes no part until the event `historyGivenUp`. */
+  /**
+   * Another node has a conflicting history of the log. Emitted repeatedly while the conflict lasts. If `mustYield` is set, this node
+   * replicates nothing until the driver delivers `historyGivenUp`.
+   */
   | ({ readonly type: 'metOtherHistory' } & OtherHistory)
   /** Epoch, leader or role has changed. A new leader gets it before its first append. */
   | { readonly type: 'leaderChanged'; readonly epoch: number; readonly leaderId: number; readonly isLeader: boolean }
 
-/** The leader's data about another node. */
+/** The leader's view of the replication progress of one voter or observer. */
 export interface ReplicaProgress {
   readonly nodeId: number
   readonly directoryId: string
   isVoter: boolean
-  /** Its log agrees with ours up to this offset, and all of that is on its disk. */
+  /** The replica's log matches the leader's up to this offset, and is flushed up to it. */
   flushedOffset: number
-  /** End offset of its log at its last fetch; -1 if it has not fetched in this epoch. */
+  /** The replica's log end offset at its last fetch; -1 if it has not fetched in this epoch. */
   endOffset: number
-  /** -Infinity if it has not fetched in this epoch. */
+  /** Time of the replica's last request; -Infinity if it has not fetched in this epoch. */
   lastFetchAt: number
-  /** Time of our last answer to a fetch request, after which it can fetch again; -Infinity if there was none. */
+  /** Time of the leader's last fetch response to this replica; -Infinity if there was none. */
   respondedAt: number
-  /** Time at which it was last known to follow us: that of the election, or of our last answer after which it fetched again. */
+  /**
+   * The latest time at which the replica is proven to have followed this leader. It starts as the time of the election. Each new fetch
+   * request moves it to the time of the preceding response.
+   */
   followedAt: number
   lastCaughtUpAt: number
-  /** How long after our answers its next fetch requests came. */
+  /** Recent delays between a fetch response and the replica's next request. */
   readonly lateness: Lateness
-  /** End offset of our log when it fetched last. */
+  /** The leader's log end offset at the replica's last fetch. */
   endOffsetAtLastFetch: number
-  /** Its fetch request that waits for a change. */
+  /** The replica's fetch request, while it waits for new entries or a new high watermark. */
   parked: ParkedFetch | undefined
 }
 
@@ -177,7 +188,7 @@ export interface ParkedFetch {
   readonly fetchOffset: number
   readonly lastEpoch: number
   readonly highWatermark: number
-  /** Time at which it is answered at the latest. */
+  /** Time at which the leader responds even if nothing has changed. */
   readonly until: number
 }
 

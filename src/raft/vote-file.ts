@@ -18,7 +18,7 @@ export interface Vote {
   readonly logEndOffset: number
 }
 
-/** The slots have this distance, so that a write to one does not touch the disk sector of the other. */
+/** The two slots are this far apart, so that a write to one does not touch the disk sector of the other. */
 const SLOT_BYTES = 4096
 const HEAD_BYTES = 8
 const VOTE = 1
@@ -33,7 +33,7 @@ export class VoteFile {
     this.#whenFull = whenFull
   }
 
-  /** @param whenFull  see KvOpenOptions. A file system that copies on write needs new blocks for every vote */
+  /** @param whenFull  called if the disk is full (KvOpenOptions). On a copy-on-write file system, even overwriting a slot needs space */
   static async open(disk: Disk, directory: string, whenFull?: WhenFull): Promise<VoteFile> {
     const path = `${directory}/vote`
     await disk.makeDirectory(directory)
@@ -46,7 +46,7 @@ export class VoteFile {
       })
       return created
     })
-    // The previous process may have ended between a write and its flush. After this, the contents and the name of the file are on disk.
+    // The previous process may have exited between a write and its flush. So flush the file and its directory before trusting the vote.
     const voteFile = new VoteFile(file, whenFull)
     await voteFile.#flush()
     await disk.syncDirectory(directory)
@@ -58,7 +58,7 @@ export class VoteFile {
     return newestIn(this.#file)
   }
 
-  /** Settles when the vote is on disk. */
+  /** Resolves when the vote is on disk. */
   async write(vote: Vote): Promise<void> {
     const body = encodeVote(vote)
     const head = Buffer.alloc(HEAD_BYTES)
@@ -90,8 +90,8 @@ export class VoteFile {
 }
 
 /**
- * Whether the vote file belongs to a `meta` with this vote: it has the same one, or is one behind. The file is not changed or created.
- * @param stored  undefined: `meta` has no vote
+ * True if the vote file is consistent with the vote in the `meta` database: equal, or one write behind. Only reads the file.
+ * @param stored  the encoded vote from the database; undefined if it has none
  */
 export async function fitsVoteFile(disk: Disk, directory: string, stored: Uint8Array | undefined): Promise<boolean> {
   const file = await disk.open(`${directory}/vote`, 'read').catch(error => {

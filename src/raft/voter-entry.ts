@@ -1,5 +1,5 @@
-// Encodes a voter set for the log and for the beginning of a snapshot. It corresponds to Kafka's VotersRecord (KIP-853), a control record
-// that only the quorum reads. Its first byte never occurs in MessagePack, which distinguishes it from the entries of the code above.
+// Encodes a voter set, as a log entry or as the first chunk of a snapshot. It corresponds to Kafka's VotersRecord (KIP-853), a control
+// record that only Raft reads. It starts with a byte that MessagePack never uses, which distinguishes it from metadata records.
 import { newerError, type Packable, PackError, pack, type Unpacked, unpack } from '../util/pack.ts'
 import type { MarkedEpoch } from './core/history.ts'
 import type { Voter } from './types.ts'

@@ -1,12 +1,12 @@
-// Answers questions about the voters in force: the newest set in the log, committed or not (thesis §4.1, KIP-853). A set is an entry of
-// the log, alone in its batch, and is in force until the next one. Before the first, the set with which the quorum was formed is in force.
-// Truncating the log also removes its sets, and a snapshot begins with the set that was in force at its end (voter-entry.ts).
+// Queries about the current voters: the newest voter set in the log, committed or not (Raft thesis §4.1, KIP-853). Each set is a log entry
+// in a batch of its own. If the log has no such entry, the quorum's initial voters apply. A truncation removes sets like any other entries,
+// and a snapshot stores the set that applied at its end offset (voter-entry.ts).
 import { lastEpochOf } from './core/log-index.ts'
 import type { RaftState } from './core/state.ts'
 import type { Voter } from './types.ts'
 
 export interface VoterSet {
-  /** Offset of its entry; -1 if it is from before the log. */
+  /** Offset of the log entry with this set; -1 for the initial set, or a set from a snapshot. */
   readonly offset: number
   readonly voters: readonly Voter[]
 }
@@ -36,8 +36,8 @@ export function isOnlyVoter(state: RaftState): boolean {
 }
 
 /**
- * True if this node has given up its history (core/history.ts), and its log has not reached the epoch of the leader that it yielded to.
- * Its voters may then be a set that it has itself replaced long ago, such as the founder alone. So it must not be a candidate.
+ * True if this node has discarded its log (core/history.ts), and has not yet copied the leader's log up to the epoch in which it did so.
+ * Its partial log may end with a long outdated voter set, even one with this node alone. So it must not become a candidate.
  */
 export function isRefilling({ log, history }: RaftState): boolean {
   return lastEpochOf(log) < history.yieldedEpoch
@@ -48,7 +48,10 @@ export function peersOf(state: RaftState): readonly Voter[] {
   return state.voters.filter(({ nodeId }) => nodeId !== state.nodeId)
 }
 
-/** This node's position among the voters that are not known to be gone, in cyclic order of their ids after the lost leader. */
+/**
+ * This node's position in the order in which voters start elections: by id, beginning after the lost leader, and skipping voters that are
+ * down. If voters 1, 2 and 3 lose leader 2, then 3 has position 0, and 1 has position 1.
+ */
 export function placeAfter(state: RaftState, lostId: number): number {
   const survivors = state.voters.map(({ nodeId }) => nodeId).filter(id => id !== lostId && (id === state.nodeId || !state.gone.has(id)))
   const inOrder = survivors.sort((a, b) => (a > lostId ? 0 : 1) - (b > lostId ? 0 : 1) || a - b)
@@ -56,14 +59,14 @@ export function placeAfter(state: RaftState, lostId: number): number {
   return place < 0 ? inOrder.length : place
 }
 
-/** The set that was in force when the log ended at this offset, which must not be before the high watermark. */
+/** The voter set that applied when the log ended at `endOffset`. That offset must not be below the high watermark. */
 export function votersAt({ voterSets }: Pick<RaftState, 'voterSets'>, endOffset: number): readonly Voter[] {
   return (voterSets.findLast(({ offset }) => offset < endOffset) ?? voterSets[0]!).voters
 }
 
 /**
- * Committed entries are never truncated. So sets before the last committed one are no longer needed,
- * and voters that it removed lose their say.
+ * Drops the voter sets before the last committed one, since no truncation can bring them back. A follower whose removal is now committed
+ * becomes an observer.
  */
 export function forgetOldSets(state: RaftState): void {
   const first = state.voterSets.findLastIndex(({ offset }) => offset < state.highWatermark)

@@ -1,5 +1,5 @@
-// Writes to the disk in order: votes, appended batches, truncations, and the leader's snapshot. Everything that arrives during a write goes
-// into the next one (group commit), up to a limit, so that the first of many waiting proposals does not wait for the last.
+// Writes votes, batches, truncations and the leader's snapshots to disk, in order. Changes that arrive during a write are grouped into the
+// next one (group commit). A write has a size limit, so that the first of many queued proposals does not wait for the last.
 import { endOf, sizeOf } from './log-tail.ts'
 import type { EntryBatch, QuorumStore, SnapshotParts } from './store.ts'
 
@@ -10,7 +10,7 @@ export interface Written {
   readonly vote: { readonly epoch: number; readonly votedFor: number } | undefined
   /** End offset of the log on disk. */
   readonly endOffset: number
-  /** Generation of the log on disk. */
+  /** The log's truncation count (`LogIndex.generation`) as of this write. */
   readonly generation: number
 }
 
@@ -28,10 +28,10 @@ interface Install {
 }
 
 export interface WriterOptions {
-  /** End offset of the log on disk at the start, when its generation is 0. */
+  /** End offset of the log on disk when the writer is created. */
   readonly endOffset: number
   readonly written: (written: Written) => void
-  /** Called once. Nothing is written afterwards. */
+  /** Called once if a write fails. Nothing is written afterwards. */
   readonly failed: (error: Error) => void
 }
 
@@ -57,8 +57,8 @@ export class LogWriter {
     return this.#endOffset
   }
   /**
-   * True if our own snapshot may be written before the queued writes. Otherwise it could be on disk without an earlier vote or truncation,
-   * or beside the leader's snapshot, and the data on disk would be inconsistent.
+   * True if a local snapshot may be written ahead of the pending writes, which is safe only if they are all appends. If it overtook a vote,
+   * a truncation or the leader's snapshot, a crash could leave inconsistent data on disk.
    */
   get mayBeOvertaken(): boolean {
     return !this.#mustComeFirst && this.#queue.every(({ type }) => type === 'append')
@@ -83,14 +83,14 @@ export class LogWriter {
   }
 
   /**
-   * Starts to write the queue.
-   * @param beforeInstall  returns what must have ended before the leader's snapshot is written
+   * Starts to write the queued changes.
+   * @param beforeInstall  returns a promise that is awaited before a snapshot from the leader is written
    */
   start(beforeInstall: () => Promise<void> | undefined): void {
     if (this.#running === undefined && this.#queue.length > 0 && !this.#isStopped) this.#running = this.#run(beforeInstall)
   }
 
-  /** Drops the queue. Settles when the write under way has ended. */
+  /** Drops the queue. Resolves when the write in flight has ended. */
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#running

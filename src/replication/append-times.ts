@@ -1,13 +1,13 @@
-// Measures how long appends to replicated partitions wait: for the disk of this broker, and on a leader for all in-sync replicas.
-// One append of each kind is timed at a time, so that the others cost a comparison. src/node/health/progress-watch.ts uses the results.
+// Measures the latency of appends to replicated partitions: until they are durable on this broker, and on a leader until the high watermark
+// passes them. To keep this cheap, only one append is sampled at a time. src/node/health/progress-watch.ts uses the results.
 import type { Clock } from '../env/env.ts'
 import type { LocalReplica } from './local-replica.ts'
 
-/** The shortest time from one timed append to the next. */
+/** Minimum interval between two sampled appends. */
 const SPACING_MS = 50
 
 export interface AppendTimesOptions {
-  /** False if no other replica waits for this one, such as while it catches up. */
+  /** Whether to sample this replica's appends. False if no other replica waits for it, for example while it catches up. */
   readonly counts: (replica: LocalReplica) => boolean
   /** Called with the time that an append took until it was durable here. */
   readonly durable: (waitMs: number) => void
@@ -56,7 +56,7 @@ class Stopwatch {
     this.#o = options
   }
 
-  /** Returns how long the timed append has waited so far; 0 if there is none. An append that was cut or overtaken is given up here. */
+  /** Returns how long the sampled append has waited; 0 if there is none. Drops the sample after a truncation or a new leader epoch. */
   poll(): number {
     if (this.#timed === undefined) return 0
     const { replica, leaderEpoch, endOffset } = this.#timed

@@ -1,17 +1,16 @@
-// Stores high watermarks soon after they moved. After a restart they say which records of a log were acknowledged: a leader that lacks some
-// of them has an old copy (follower/follower.ts), and consumers can read them even while fewer replicas are in sync than
-// min.insync.replicas.
-// Facts: Kafka's ReplicaManager.checkpointHighWatermarks, which writes those of all partitions every 5 s.
+// Checkpoints high watermarks soon after they move. After a restart, the checkpoint shows which records were committed. So consumers can
+// read them even while the ISR is below min.insync.replicas, and a follower notices a leader that has lost them (follower/follower.ts).
+// Source: Kafka's ReplicaManager.checkpointHighWatermarks, which writes all partitions every 5 s.
 import type { Clock, Timer } from '../env/env.ts'
 import type { LogStore } from '../log/log-store.ts'
 import type { LocalReplica } from './local-replica.ts'
 
-/** The first high watermark that moves after a rest is written after this time, together with the others that moved by then. */
+/** Minimum delay from a move of a high watermark to the checkpoint, so that several moves share one write. */
 const SOON_MS = 20
-/** At most one synced write is made in this time, which is longer by REST_PER_PARTITION_MS for each partition of the last write. */
+/** Minimum interval between two checkpoints. It grows by PAUSE_PER_PARTITION_MS for each partition in the last checkpoint. */
 const PAUSE_MS = 500
 const PAUSE_PER_PARTITION_MS = 0.2
-/** Votes and metadata wait behind these writes. So if a flush takes `leastMs` or longer, the rest lasts this many flushes. */
+/** If a flush takes `leastMs` or longer, checkpoints are `flushes` flush times apart, because Raft's writes queue behind them. */
 const SLOW_DISK_PAUSE = { leastMs: 300, flushes: 4 }
 
 export class HighWatermarks {
@@ -36,12 +35,12 @@ export class HighWatermarks {
     this.#timer ??= this.#clock.setTimer(Math.max(SOON_MS, this.#pausedUntil - this.#clock.now()), () => this.#write())
   }
 
-  /** To be called when the replica's log is deleted. */
+  /** Call it when the replica's log is deleted. */
   forget(replica: LocalReplica): void {
     this.#moved.delete(replica)
   }
 
-  /** Writes what has moved. The store completes that write before it closes. */
+  /** Writes a last checkpoint. The store completes that write before it closes. */
   close(): void {
     this.#timer?.cancel()
     this.#write()

@@ -1,41 +1,40 @@
-// The lifecycle of one partition on this broker. The metadata log says what the partition is to be here; the rules below open its log,
-// give it a role, take it offline or delete it, one piece of work after the other. The functions do no I/O: replicas.ts passes them events
-// and performs their effects.
+// The lifecycle of one partition on this broker. The metadata log gives the desired state. This state machine gets there one operation at a
+// time: it opens the log, makes the replica a leader or follower, takes it offline, or deletes it. There is no I/O here: replicas.ts
+// delivers the events and performs the effects.
 //
-//   opening ──▶ idle ◀──▶ following         Every role begins at `idle`, and a role that ends leads back there.
-//      ▲  │      ▲  └───▶ leading           A log that met damage, or that a full disk does not let open, is `offline`: it is opened again,
-//      │  ▼      │          │               and serves nothing until the controller knows of a loss.
-//     offline ◀──┴──────────┘               From any phase: `deleting`, when the metadata log takes the partition away.
+//   opening ──▶ idle ◀──▶ following         Every role starts from `idle`, and returns there when it ends.
+//      ▲  │      ▲  └───▶ leading           A log is `offline` if it is damaged, or cannot be opened on a full disk. It is reopened,
+//      │  ▼      │          │               and serves nothing until the controller has recorded any loss of records.
+//     offline ◀──┴──────────┘               From any phase: `deleting`, when the partition is removed from this broker.
 //
-// Facts: docs/internals/ARCHITECTURE.md, rules 2 and 3 (a leadership never outlives its process; recovery verdicts);
-// kafka.server.ReplicaManager.applyDelta.
+// Sources: docs/internals/ARCHITECTURE.md, rules 2 and 3; kafka.server.ReplicaManager.applyDelta.
 import type { Verdict } from '../log/log-store.ts'
 import type { PartitionImage } from '../metadata/image/image.ts'
 
 export interface Lifecycle {
   readonly nodeId: number
-  /** The epoch of this broker's registration; -1: not registered yet, and the partition gets no role. */
+  /** This broker's epoch; -1 until it has registered. Before that, the replica neither leads nor follows. */
   brokerEpoch: number
-  /** The partition as the metadata log has it; undefined: this broker is to delete it. */
+  /** The desired state of the partition, from the metadata log; undefined if this broker must delete its replica. */
   wanted: PartitionImage | undefined
-  /** unusable: a read met damage, or the disk had no space for what the opening writes. The log must be opened again. */
+  /** `unusable`: a read found corrupt data, or opening failed on a full disk. The log must be reopened. */
   log: 'closed' | 'open' | 'unusable'
   /** The leader, this broker or another, and its epoch; undefined: the replica neither leads nor follows. */
   role: { readonly leaderId: number; readonly leaderEpoch: number } | undefined
-  /** The work under way. Nothing else begins before it is done. */
+  /** The asynchronous operation in progress. Only one runs at a time. */
   work: LifecycleWork | undefined
-  /** Something changed since the work under way began. */
+  /** True if something changed during the running operation, so `reconcile` must run again after it. */
   isDue: boolean
-  /** Whether records of this copy were lost, and the controller, which may still elect it, has not agreed to that. */
+  /** Tracks a loss of records that the controller has not recorded yet. Until it has, the replica must not lead or follow. */
   loss: 'none' | 'unreported' | 'reporting'
-  /** The result of the last opening, as far as it got. The registration passes it to the controller. */
+  /** The result of the last log recovery. The broker sends it to the controller when it registers. */
   found: { readonly verdict: Verdict; readonly loose: boolean } | undefined
   /**
-   * The controller was asked to let another replica lead, because the disk had no space for opening the log. It is asked once: if the other
-   * replicas have no space either, the leadership would go round.
+   * True once this broker has asked the controller for another leader, because the log cannot be opened on a full disk. It asks only once.
+   * Otherwise the leadership would rotate for ever when all disks are full.
    */
   hasYielded: boolean
-  /** Records of the log are lost, and no role has accepted the rest yet. */
+  /** True if recovery found the log corrupt. When the next role starts, the remaining records are accepted as the whole log. */
   isCorrupt: boolean
   isClosed: boolean
 }
@@ -45,20 +44,20 @@ export type LifecycleEvent =
   | { readonly type: 'wanted'; readonly state: PartitionImage | undefined }
   | { readonly type: 'registered'; readonly brokerEpoch: number }
   | { readonly type: 'opened'; readonly verdict: Verdict; readonly loose: boolean }
-  /** The disk is full. @param isSound  no damage was found */
+  /** The log could not be opened because the disk is full. `isSound` is true if no corruption was found. */
   | { readonly type: 'openingRefused'; readonly isSound: boolean; readonly loose: boolean }
-  /** The log is as a leader or follower needs it. */
+  /** The `prepare` operation has finished: the log is ready for its new role. */
   | { readonly type: 'prepared' }
   | { readonly type: 'deleted' }
-  /** A read met damage in the log. */
+  /** A read found corrupt data in the log. */
   | { readonly type: 'damaged' }
-  /** The controller heard of the loss. @param isAgreed  the metadata log says so; false: it never will */
+  /** The result of `reportLoss`. `isAgreed` is true if the metadata log has recorded the loss, and false if the report has failed. */
   | { readonly type: 'lossReported'; readonly isAgreed: boolean }
   /** The disk has space again. */
   | { readonly type: 'spaceFreed' }
-  /** Another broker serves again, and may lead in place of this one. */
+  /** Another broker is live again, and could take over the leadership. */
   | { readonly type: 'otherIsBack' }
-  /** The broker closes. */
+  /** The broker is shutting down. */
   | { readonly type: 'closed' }
 
 /** Effects that take time. Each ends with an event: `opened` or `openingRefused`, `prepared`, `deleted`. */
@@ -72,15 +71,15 @@ export type LifecycleEffect =
   | { readonly type: 'lead'; readonly state: PartitionImage }
   | { readonly type: 'follow'; readonly leaderId: number; readonly leaderEpoch: number }
   | { readonly type: 'resign' }
-  /** The leadership goes on with another in-sync set. */
+  /** Apply a new ISR within the same leader epoch. */
   | { readonly type: 'updateIsr'; readonly state: PartitionImage }
-  /** The replica follows, and is not in the in-sync set. */
+  /** The replica follows, and is not in the ISR. */
   | { readonly type: 'outOfSync' }
-  /** `lossReported` is due, however long that takes. */
+  /** Tell the controller that this replica has lost records, and deliver `lossReported`. There is no timeout. */
   | { readonly type: 'reportLoss'; readonly brokerEpoch: number }
-  /** Another eligible replica is to lead, because this log is not open. */
+  /** Ask the controller to elect another replica, because this log cannot be opened. */
   | { readonly type: 'yield'; readonly brokerEpoch: number; readonly leaderEpoch: number }
-  /** The partition is deleted, and not wanted again. */
+  /** Drop the partition's state: its log is deleted, and it has not been assigned to this broker again. */
   | { readonly type: 'forget' }
 
 /** One call of `step`: the partition, and the effects so far. */
@@ -89,7 +88,7 @@ interface Step {
   readonly effects: LifecycleEffect[]
 }
 
-/** A partition that is first assigned while the broker closes begins closed: its log is never opened. */
+/** If the broker is already shutting down, pass `isClosed`: the partition's log is then never opened. */
 export function newLifecycle({ nodeId, brokerEpoch, isClosed }: Pick<Lifecycle, 'nodeId' | 'brokerEpoch' | 'isClosed'>): Lifecycle {
   return {
     nodeId,
@@ -107,19 +106,19 @@ export function newLifecycle({ nodeId, brokerEpoch, isClosed }: Pick<Lifecycle, 
   }
 }
 
-/** @returns at most one piece of work, as the last effect */
+/** Handles one event. At most one of the effects is an asynchronous operation (`LifecycleWork`), and it comes last. */
 export function step(lifecycle: Lifecycle, event: LifecycleEvent): readonly LifecycleEffect[] {
   const at: Step = { lifecycle, effects: [] }
   switch (event.type) {
     case 'wanted':
       lifecycle.wanted = event.state
-      // A role ends at once, whatever work is under way. A leader that is elected again stays one.
+      // An outdated role ends at once, even during an operation. A leader that is re-elected does not resign.
       if (!isInRole(lifecycle)) resign(at)
       reconcile(at)
       break
     case 'registered':
       lifecycle.brokerEpoch = event.brokerEpoch
-      // A partition that this broker led before it registered is led only under a later change.
+      // Do not resume a leadership from before the registration. This broker leads only after a new election.
       if (lifecycle.wanted !== undefined && lifecycle.wanted.leader !== lifecycle.nodeId) reconcile(at)
       break
     case 'opened':
@@ -128,8 +127,7 @@ export function step(lifecycle: Lifecycle, event: LifecycleEvent): readonly Life
     case 'openingRefused':
       lifecycle.work = undefined
       lifecycle.log = 'unusable'
-      // The controller stops counting on a corrupt copy for good, and this may be the only one: it is called corrupt only if damage was
-      // found.
+      // Report `corrupt` only if corruption was found. The controller stops electing a corrupt replica, and this may be the only one.
       lifecycle.found = { verdict: event.isSound ? 'torn' : 'corrupt', loose: event.isSound && event.loose }
       afterWork(at)
       break
@@ -177,7 +175,7 @@ function resign({ lifecycle, effects }: Step): void {
   effects.push({ type: 'resign' })
 }
 
-/** Brings the partition to what is wanted now, or as soon as the work under way is done. */
+/** Moves the partition towards its desired state: now, or when the running operation has finished. */
 function reconcile(at: Step): void {
   const { lifecycle } = at
   lifecycle.isDue = true
@@ -188,7 +186,7 @@ function reconcile(at: Step): void {
   else work(at, { type: 'open', isAgain: lifecycle.log === 'unusable' })
 }
 
-/** A piece of work is done. */
+/** Continues after an asynchronous operation has finished. */
 function afterWork(at: Step): void {
   const { lifecycle } = at
   if (lifecycle.isDue) reconcile(at)
@@ -209,7 +207,7 @@ function deleteLog(at: Step): void {
 function noteOpened(at: Step, { verdict, loose }: Extract<LifecycleEvent, { type: 'opened' }>): void {
   const { lifecycle } = at
   const wasUnusable = lifecycle.log === 'unusable'
-  // An earlier opening met the full disk before it found the damage, and the controller counts on this copy.
+  // The corruption is news: the earlier attempt failed on a full disk before finding it. The controller still trusts this replica.
   if (wasUnusable && verdict === 'corrupt' && lifecycle.found?.verdict !== 'corrupt' && lifecycle.loss === 'none')
     lifecycle.loss = 'unreported'
   lifecycle.work = undefined
@@ -223,7 +221,7 @@ function noteOpened(at: Step, { verdict, loose }: Extract<LifecycleEvent, { type
 function reconcileRole(at: Step, wanted: PartitionImage): void {
   const { lifecycle, effects } = at
   const { nodeId, brokerEpoch, role } = lifecycle
-  // Before the registration the controller would not know the sender, and does not count on the copy.
+  // Report a loss only after registering. Before that, the controller would reject the report, and does not elect this replica anyway.
   if (lifecycle.loss === 'unreported' && brokerEpoch !== -1) {
     lifecycle.loss = 'reporting'
     effects.push({ type: 'reportLoss', brokerEpoch })
@@ -249,7 +247,7 @@ function prepare(at: Step, state: PartitionImage): void {
   work(at, { type: 'prepare', state, acceptsDamage: at.lifecycle.isCorrupt })
 }
 
-/** The role that was prepared begins, unless the metadata log has another leader or epoch by now, or the log met damage. */
+/** Starts the prepared role, unless the leader or its epoch has changed meanwhile, or the log was found to be damaged. */
 function takeRole(at: Step): void {
   const { lifecycle, effects } = at
   const { work: done, wanted } = lifecycle

@@ -1,4 +1,4 @@
-// This broker's copy of one partition: its log, its state as leader or follower, and the requests that wait for it.
+// This broker's replica of one partition: its log, its state as leader or follower, and the requests that wait for it.
 import { type Clock, isFullDisk } from '../env/env.ts'
 import { TIME } from '../limits/budgets.ts'
 import type { AppendSpace } from '../limits/disk-space.ts'
@@ -44,62 +44,62 @@ import { CommittedSource, type FetchSource, FetchWaits, OffsetWaits } from './pu
 export interface TopicSettings {
   readonly log: LogConfig
   readonly minInsyncReplicas: number
-  /** unclean.leader.election.enable. Not given: false. */
+  /** unclean.leader.election.enable. Default: false. */
   readonly electsUncleanly?: boolean
-  /** Lists of replicas (throttle.ts). Not given: none is throttled. */
+  /** leader.replication.throttled.replicas and follower.replication.throttled.replicas (throttle.ts). Default: none. */
   readonly throttled?: { readonly leader: readonly string[]; readonly follower: readonly string[] }
 }
 
-/** The limits that disk budgets set. */
+/** Checks appends against the configured limits on disk usage. */
 export interface AppendBudget {
   /** @returns undefined if the leader may append the client's batch */
   refusalOf(replica: LocalReplica, b: Buffer): Rejected | undefined
-  /** @returns the first batches of a leader's records, as many as fit @throws KafkaError KAFKA_STORAGE_ERROR if none does */
+  /** Returns as many of the fetched batches as fit the disk budget. @throws KafkaError KAFKA_STORAGE_ERROR if none fits */
   fitting(replica: LocalReplica, records: Buffer): Buffer
   appended(replica: LocalReplica, bytes: number): void
 }
 
-/** The broker around its replicas; all of them share it. */
+/** The services and callbacks of the broker that all its replicas share. */
 export interface ReplicaWorld {
   readonly clock: Clock
   readonly diskSpace: AppendSpace
   readonly budget?: AppendBudget | undefined
   appendTimes?: AppendTimes | undefined
   leaseUntil(): number
-  /** @see ReplicationWorld.wasDemoted */
+  /** True if the controller has marked that broker as slow, in its current or its previous incarnation. */
   wasDemoted?(brokerId: number): boolean
   /** The replica's leadership began (`leader` is set then) or ended. */
   roleChanged(replica: LocalReplica): void
-  /** The lease is over: another replica may lead by now, and this broker may not hear of it. */
+  /** The broker's lease has expired. The controller may have elected another leader without this broker knowing. */
   leaseEnded(replica: LocalReplica): void
-  /** The lease was renewed after it was over: no other replica leads. */
+  /** The broker's expired lease was renewed, which confirms that this replica is still the leader. */
   leaseRenewed(replica: LocalReplica): void
-  /** The leader proposes another in-sync set. */
+  /** The leader proposes another ISR. */
   proposes(replica: LocalReplica, proposal: Extract<ReplicaEffect, { type: 'proposeIsr' }>): void
   /** Asks the controller to let this follower lead. @returns false if it refuses */
   yieldsTo(replica: LocalReplica, brokerId: number, o?: { readonly hasLongestLog: boolean }): Promise<boolean>
-  /** Only for partitions with replicas on other brokers. */
+  /** Called when the high watermark advances, but only for partitions with replicas on other brokers. */
   highWatermarkMoved(replica: LocalReplica): void
   /** Bytes of a replica that does not lead were written or flushed. */
   followerProgressed(replica: LocalReplica): void
 }
 
-/** A follower's session that watches a partition led here. */
+/** The callbacks through which a follower's fetch session learns of changes to a partition on this broker. */
 export interface FollowerWatch {
-  /** Bytes were written. */
+  /** New records were written to the log. */
   written(): void
   highWatermarkMoved(): void
   logStartMoved(): void
   /** The leadership began or ended. */
   roleChanged(): void
-  /** The leader has applied another set of replicas. */
+  /** The partition's replica set or ISR may have changed. */
   replicasChanged(): void
 }
 
-/** A question to the transaction coordinator whether a transaction is open. The answer is worthless once `isOver`. */
+/** A pending check with the transaction coordinator that a producer's transaction is open. Its result is stale once `isOver` is set. */
 export interface Verification {
   readonly producerId: number
-  /** A marker with this epoch or a later one ends the transaction. Earlier ones belong to the producer's last transaction. */
+  /** A marker with at least this producer epoch ends the transaction. Markers with lower epochs belong to the previous transaction. */
   readonly markerEpoch: number
   /** A marker has ended the producer's transaction here, or the leadership has ended. */
   isOver: boolean
@@ -117,18 +117,18 @@ export class LocalReplica implements FetchSource {
   readonly partition: number
   readonly log: PartitionLog
   readonly comparison: LogComparison
-  /** Requests that wait for the leader's own copy (acks=1). */
+  /** Requests that wait until their records are durable on the leader (acks=1). */
   readonly ackableWaits = new OffsetWaits()
   /** Requests that wait for the high watermark (acks=all). */
   readonly highWatermarkWaits = new OffsetWaits()
-  /** Requests that wait until all live replicas have deleted records. */
+  /** DeleteRecords requests that wait until all live replicas have advanced their log start offsets. */
   readonly lowWatermarkWaits = new OffsetWaits()
   readonly fetchWaits = new FetchWaits()
   /** The partition as fetches with read_committed see it. */
   readonly committed = new CommittedSource(this)
   readonly followerWatches = new Set<FollowerWatch>()
   readonly #verifications = new Set<Verification>()
-  /** Settles when the truncation under way is done. The replica must not lead before that. */
+  /** Resolves when the truncation in flight is done. The replica must not lead before that. */
   changing: Promise<void> = Promise.resolve()
   readonly #world: ReplicaWorld
   #leader: LeaderReplica | undefined
@@ -136,7 +136,7 @@ export class LocalReplica implements FetchSource {
   #isSuspended = false
   /** The high watermark while the replica does not lead. */
   #highWatermark: number
-  /** As LeaderReplica.visibleBytes, while the replica follows. */
+  /** Total bytes that the high watermark has passed while this replica was a follower. Parked fetches use it for `minBytes`. */
   #visibleBytes = 0
   #unseen: { readonly endOffset: number; readonly sizeBytes: number }[] = []
   #writtenOffset: number
@@ -167,7 +167,7 @@ export class LocalReplica implements FetchSource {
     return this.#leader
   }
 
-  /** Whether this broker leads the partition and answers clients. */
+  /** True if this broker leads the partition and serves clients. */
   get isServing(): boolean {
     return this.#leader !== undefined && !this.comparison.isPending && !this.#isSuspended
   }
@@ -182,21 +182,21 @@ export class LocalReplica implements FetchSource {
     return this.#leader?.leaderEpoch ?? this.#following?.leaderEpoch ?? -1
   }
 
-  /** The error for a client that knows another leader epoch. @param knownEpoch  -1: none */
+  /** Checks a client's leader epoch, and returns an error code or NONE. A `knownEpoch` of -1 skips the check. */
   errorOfEpoch(knownEpoch: number): number {
     const { leaderEpoch } = this
     if (knownEpoch === -1 || leaderEpoch === -1 || knownEpoch === leaderEpoch) return NONE
     return knownEpoch < leaderEpoch ? FENCED_LEADER_EPOCH : UNKNOWN_LEADER_EPOCH
   }
 
-  /** The highest value of it that this broker knows. */
+  /** The latest high watermark that this broker knows, as leader or follower. */
   get highWatermark(): number {
     return this.#leader?.highWatermark ?? this.#highWatermark
   }
 
   /**
-   * Consumers with read_committed read below it: the high watermark, or the first offset of the oldest transaction that is open, or whose
-   * end is not below the high watermark.
+   * Consumers with read_committed read below this offset. It is the first offset of the oldest transaction that is still open or whose
+   * marker is not replicated yet, and at most the high watermark.
    */
   get lastStableOffset(): number {
     const { highWatermark } = this
@@ -207,7 +207,10 @@ export class LocalReplica implements FetchSource {
     return this.#leader?.visibleBytes ?? this.#visibleBytes
   }
 
-  /** Whether new records at the end of the log will be read soon. `from`: only by followers, and all live ones have the records below. */
+  /**
+   * Tells the log whether new records will be read soon, and are worth keeping in memory. True if a consumer is waiting. `{ from }` if only
+   * followers read: `from` is the lowest fetch offset of the live ones.
+   */
   get isAwaited(): boolean | { readonly from: number } {
     if (this.fetchWaits.size > 0) return true
     if (this.followerWatches.size === 0) return false
@@ -219,8 +222,9 @@ export class LocalReplica implements FetchSource {
   // ------------------------------------------------------------------------------------------------------------------------------- roles
 
   /**
-   * Begins a leadership, or goes on with it in a new epoch. Before this call the epoch must be begun in the log, and all followed records
-   * must be written. If this broker was already the leader, waiting produce requests stay parked and are acknowledged under the new epoch.
+   * Becomes the leader, or stays the leader in a new epoch. The caller must first start the epoch in the log, and wait until all fetched
+   * records are written. If this broker was already the leader, waiting produce requests stay parked and are acknowledged under the new
+   * epoch.
    */
   lead(o: {
     brokerId: number
@@ -282,7 +286,7 @@ export class LocalReplica implements FetchSource {
     this.#stopServing()
   }
 
-  /** A suspended leader may have been replaced. It serves its followers, but no clients. */
+  /** Suspends a leader that may have been replaced, or resumes it. A suspended leader serves its followers, but no clients. */
   setSuspended(isSuspended: boolean): void {
     if (isSuspended === this.#isSuspended) return
     this.#isSuspended = isSuspended
@@ -307,7 +311,7 @@ export class LocalReplica implements FetchSource {
 
   // ------------------------------------------------------------------------------------------------------------------------------- leader
 
-  /** A change of the in-sync set under the same leader epoch. */
+  /** A change of the ISR under the same leader epoch. */
   isrCommitted(state: PartitionImage, replicas: readonly BrokerState[], minInsyncReplicas: number): void {
     this.#step({ type: 'isrCommitted', isr: state.isr, elr: state.elr, partitionEpoch: state.partitionEpoch, replicas })
     this.#step({ type: 'minIsrChanged', effectiveMinIsr: effectiveMinIsr(state, minInsyncReplicas) })
@@ -325,7 +329,7 @@ export class LocalReplica implements FetchSource {
     this.#noteLowWatermark()
   }
 
-  /** @returns false if the follower has registered again since it sent this */
+  /** Records a valid fetch of a follower. @returns false if the follower's broker epoch is stale */
   followerFetched(o: { brokerId: number; brokerEpoch: number; fetchOffset: number; logStartOffset: number }): boolean {
     const { fetchOffset, logStartOffset } = o
     const isAccepted = this.#step({ type: 'followerFetched', follower: o, fetchOffset, logStartOffset })
@@ -342,7 +346,7 @@ export class LocalReplica implements FetchSource {
     return this.#leader === undefined ? -1 : lowWatermark(this.#leader, this.log.logStartOffset)
   }
 
-  /** The log start offset moved, and followers get it at once. */
+  /** Sends the new log start offset to the followers at once. */
   logStartMoved(): void {
     for (const watch of this.followerWatches) watch.logStartMoved()
   }
@@ -356,13 +360,13 @@ export class LocalReplica implements FetchSource {
     this.#step({ type: 'followerAcked', follower: o, leaderEpoch, ackableOffset })
   }
 
-  /** Looks for lagging followers. Must be called a few times per `lagTimeMaxMs` while this broker leads replicas of other brokers. */
+  /** Checks for lagging followers. On a leader with followers, it must be called a few times per `lagTimeMaxMs`. */
   tick(o: Slowness = {}): void {
     if (this.#leader !== undefined && this.#leader.followers.size > 0)
       this.#step({ type: 'tick', writtenOffset: this.#writtenOffset, ...o })
   }
 
-  /** The lease was renewed after it was over. */
+  /** Called when the broker's expired lease has been renewed. The high watermark can advance again. */
   leaseRenewed(): void {
     if (this.#leader === undefined) return
     this.#step({ type: 'leased', untilMs: this.#world.leaseUntil() })
@@ -373,22 +377,19 @@ export class LocalReplica implements FetchSource {
     return this.#world.clock.now() > this.#world.leaseUntil()
   }
 
-  /** The lease is over for so long that clients must look for another leader. */
+  /** True if the broker's lease expired so long ago that clients should look for another leader. */
   get isLeaseLongOver(): boolean {
     return this.#world.clock.now() > this.#world.leaseUntil() + TIME.endedLease.size
   }
 
-  /** The lease is over: another broker may lead by now, and the requests that wait for other replicas fail. */
+  /** Called when the broker's lease expires. Another broker may lead by now, so waiting acks=all requests fail, or wait for a renewal. */
   leaseEnded(): void {
     if (this.#leader === undefined || this.#leader.followers.size === 0) return
     this.highWatermarkWaits.leaseEnded()
     this.#world.leaseEnded(this)
   }
 
-  /**
-   * The error that keeps an acks=all append from beginning; NONE: it may begin. A batch that is stored already is still acknowledged
-   * (`appendForAll`).
-   */
+  /** The error code with which a new acks=all append is refused now, or NONE. Retries of stored batches are exempt (`appendForAll`). */
   get acksAllRefusal(): number {
     const leader = this.#leader
     if (leader === undefined) return NOT_LEADER_OR_FOLLOWER
@@ -397,20 +398,26 @@ export class LocalReplica implements FetchSource {
     return this.#world.clock.now() > leader.leaseUntilMs ? NOT_LEADER_OR_FOLLOWER : NOT_ENOUGH_REPLICAS
   }
 
-  /** Whether the committed in-sync set is at least as large as min.insync.replicas demands. */
+  /** Whether the committed ISR is at least as large as min.insync.replicas demands. */
   get hasMinIsr(): boolean {
     return this.#leader !== undefined && this.#leader.isr.length >= this.#leader.effectiveMinIsr
   }
 
-  /** @param unpacking  decompression budget of the request that brought the batch @param bufferRef  holds the memory of that request */
+  /**
+   * Appends a client's batch as the leader.
+   * @param unpacking  the decompression budget of the produce request
+   * @param bufferRef  reference to the buffer of that request
+   */
   append(b: Buffer, unpacking?: UnpackBudget, bufferRef?: BufferRef): AppendResult {
     return this.#append(b, { origin: 'client', unpacking, bufferRef })
   }
 
   /**
-   * The same for acks=all. If no such append may begin, a batch that is in the log already still counts as appended: after a refusal the
-   * producer might send it again under another producer epoch. The caller waits for the high watermark, which does not move without the
-   * lease. When the lease is long over, only a batch below the high watermark counts, because another replica may lead by now.
+   * Appends a client's batch with acks=all.
+   *
+   * While new appends are refused, the retry of a batch that is already in the log still succeeds. After an error, the producer might
+   * resend it under a new producer epoch, and create a duplicate. This is safe because the caller still waits for the high watermark. If
+   * the lease expired long ago, only a committed batch succeeds, because another replica may lead by now.
    */
   appendForAll(b: Buffer, unpacking?: UnpackBudget, bufferRef?: BufferRef): AppendResult {
     const refusal = this.acksAllRefusal
@@ -420,7 +427,7 @@ export class LocalReplica implements FetchSource {
     return rejected(refusal, errorMessage(refusal))
   }
 
-  /** Appends batches of an archive at their own offsets, as for acks=all (src/protocol/stored/restored-batches.ts). */
+  /** Appends batches from a backup at their original offsets, with the checks of acks=all (src/protocol/stored/restored-batches.ts). */
   appendRestored(records: Buffer, origin: RestoredAppend['origin'] = 'archive'): AppendResult {
     const { diskSpace, budget } = this.#world
     const refusal = this.acksAllRefusal
@@ -430,12 +437,15 @@ export class LocalReplica implements FetchSource {
     return budget?.refusalOf(this, records) ?? this.#noteAppended(this.log.appendRestored(records, { leaderEpoch, origin }))
   }
 
-  /** A replica from another history of the metadata offers its records. It does not fetch until enough replicas are in sync to take them. */
+  /**
+   * Called when a broker offers records that it accepted under a conflicting history of the metadata log (src/raft/core/history.ts). That
+   * broker does not fetch until the ISR is large enough to take them, so ISR expansion must not wait for it.
+   */
   offeredBy(brokerId: number): void {
     this.#step({ type: 'recordsOffered', brokerId })
   }
 
-  /** As `appendRestored`, for batches of another replica. A coordinator of this partition then reads its log again. */
+  /** Like `appendRestored`, for batches that another replica hands over. A coordinator on this partition then reloads its state. */
   appendOffered(records: Buffer): AppendResult {
     const result = this.appendRestored(records, 'replica')
     if (result.ok && this.isServing) this.#world.roleChanged(this)
@@ -456,7 +466,7 @@ export class LocalReplica implements FetchSource {
     return result
   }
 
-  /** To be called before the coordinator is asked about a transaction of this producer. `endVerification` must follow. */
+  /** Call it before the coordinator is asked about a transaction of this producer. `endVerification` must follow. */
   beginVerification(transaction: { readonly producerId: number; readonly markerEpoch: number }): Verification {
     const verification = { ...transaction, isOver: false }
     this.#verifications.add(verification)
@@ -513,7 +523,7 @@ export class LocalReplica implements FetchSource {
     }
   }
 
-  /** Takes over the leader's high watermark, as far as the log reaches. */
+  /** Adopts the leader's high watermark, capped at the local log end offset. */
   followHighWatermark(offset: number): void {
     this.comparison.followed()
     const highWatermark = Math.min(offset, this.log.logEndOffset)
@@ -529,7 +539,7 @@ export class LocalReplica implements FetchSource {
     this.fetchWaits.progressed()
   }
 
-  /** The log was truncated, or begun anew. */
+  /** Called after the log was truncated, or was emptied and restarted at a new offset. */
   truncated(): void {
     const { localStartOffset, logEndOffset } = this.log
     this.#unseen = []
@@ -541,10 +551,7 @@ export class LocalReplica implements FetchSource {
 
   // ------------------------------------------------------------------------------------------------------------------------------ progress
 
-  /**
-   * Bytes of the log were written or flushed. Requests that wait for the high watermark are answered before those that wait for the
-   * leader's copy.
-   */
+  /** Called when the log has written or flushed records. Waiting acks=all requests are completed before acks=1 requests. */
   logProgressed(): void {
     const { logEndOffset, writtenOffset } = this.log
     this.#world.appendTimes?.progressed(this)

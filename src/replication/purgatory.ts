@@ -1,7 +1,7 @@
-// Requests that wait for a partition. Only events of the partition wake them: nothing here polls, and the only timers are the clients'
-// deadlines and the wait for a lease that has ended.
-// Facts: org.apache.kafka.server.purgatory.{DelayedProduce,DelayedFetch}. Where we differ from Kafka: a parked fetch counts the bytes that
-// became visible (replica.visibleBytes), and reads only once, when it is answered.
+// Produce and fetch requests that wait for a partition. Events of the partition wake them, and nothing polls. The only timers are for the
+// clients' deadlines, and for the renewal of an expired lease.
+// Sources: org.apache.kafka.server.purgatory.{DelayedProduce,DelayedFetch}. Difference from Kafka: a parked fetch only counts the bytes
+// that become visible (replica.visibleBytes), and reads the log once, when it completes.
 
 import type { Clock, Timer } from '../env/env.ts'
 import { TIME } from '../limits/budgets.ts'
@@ -14,11 +14,11 @@ import { NOT_LEADER_OR_FOLLOWER } from '../protocol/errors.ts'
  */
 export interface OffsetWaiter {
   settle(slot: number, errorCode: number): void
-  /** The lease is over, and another broker may lead by now. A waiter without this method waits until that is known. */
+  /** Called when the broker's lease expires. Without this method, the wait continues until the lease is renewed or the leader changes. */
   leaseEnded?(slot: number): void
 }
 
-/** The waits for one offset of a partition: its high watermark, or the leader's own ackable offset. */
+/** The requests that wait for one of a partition's offsets to advance, such as its high watermark. */
 export class OffsetWaits {
   /** In ascending order of `requiredOffset`. */
   #waits: { requiredOffset: number; pending: OffsetWaiter; slot: number }[] = []
@@ -37,7 +37,7 @@ export class OffsetWaits {
       const { pending, slot } = this.#waits[this.#first++]!
       pending.settle(slot, 0)
     }
-    // A wait that has ended keeps its whole request in memory.
+    // Remove completed waits, because each one keeps its whole request in memory.
     if (this.#first * 2 > this.#waits.length) {
       this.#waits = this.#waits.slice(this.#first)
       this.#first = 0
@@ -66,15 +66,15 @@ export class OffsetWaits {
   }
 }
 
-/** Lets batches of a produce request wait for the renewal of a lease that has ended. */
+/** Lets the batches of a produce request wait for the renewal of the broker's expired lease, instead of failing at once. */
 export interface LeaseWait {
   readonly clock: Clock
-  /** Whether the batch of this slot waits. Otherwise it fails when the lease ends. */
+  /** True if the batch in this slot waits for a renewal. Otherwise it fails when the lease expires. */
   waits(slot: number): boolean
   isLeaseOver(slot: number): boolean
 }
 
-/** One produce request whose partitions are appended and not yet acknowledged. Slots are numbered by the caller. */
+/** A produce request whose batches are appended but not yet acknowledged. The caller gives each batch a number, its *slot*. */
 export class PendingProduce implements OffsetWaiter {
   readonly #open: boolean[] = []
   #openCount = 0
@@ -105,7 +105,7 @@ export class PendingProduce implements OffsetWaiter {
     if (this.#openCount === 0) this.#finish()
   }
 
-  /** A batch that waits on is settled by its partition: when the lease is renewed, or when another broker is known to lead. */
+  /** Called when the broker's lease expires. The batch fails at once, or waits a limited time for a renewal or a leader change. */
   leaseEnded(slot: number): void {
     const leaseWait = this.#leaseWait
     if (leaseWait === undefined || !leaseWait.waits(slot)) this.settle(slot, NOT_LEADER_OR_FOLLOWER)
@@ -140,7 +140,7 @@ export interface FetchSource {
   readonly fetchWaits: FetchWaits
 }
 
-/** Stands for bytes of unknown size. It is enough for every parked fetch. */
+/** Used when a size is unknown. It is large enough to satisfy the `minBytes` of any parked fetch. */
 const UNKNOWN_SIZE_BYTES = 2 ** 31
 
 interface SourceWithTransactions extends FetchSource {
@@ -149,8 +149,8 @@ interface SourceWithTransactions extends FetchSource {
 }
 
 /**
- * A partition as fetches with read_committed see it: bytes are visible when the last stable offset has passed them. While transactions are
- * open the count is an estimate, in which all offsets between the last stable offset and the high watermark have the same size.
+ * A partition as fetches with read_committed see it: bytes become visible when the last stable offset passes them. While transactions are
+ * open, the byte count is an estimate that assumes records of equal size.
  */
 export class CommittedSource implements FetchSource {
   readonly #replica: SourceWithTransactions
@@ -165,14 +165,14 @@ export class CommittedSource implements FetchSource {
     return this.#replica.fetchWaits
   }
 
-  /** To be called when the replica counts its visible bytes anew, because its role has changed. */
+  /** Resets the byte count. Call it when the replica's role changes or its log is truncated. */
   restart(): void {
     const { lastStableOffset, highWatermark, visibleBytes } = this.#replica
     this.#lastStableOffset = lastStableOffset
     this.visibleBytes = lastStableOffset < highWatermark ? visibleBytes - UNKNOWN_SIZE_BYTES : visibleBytes
   }
 
-  /** To be called when the high watermark has moved. */
+  /** Call it when the high watermark has moved. */
   progressed(): void {
     const { lastStableOffset, highWatermark, visibleBytes } = this.#replica
     const passed = lastStableOffset - this.#lastStableOffset
@@ -195,7 +195,7 @@ export interface FetchWatch {
 export class FetchWaits {
   readonly #parked = new Map<ParkedFetch, number>()
 
-  /** @param watch  the number of this partition among those of the fetch */
+  /** @param watch  the index of this partition in the fetch's `watches` */
   add(parked: ParkedFetch, watch: number): void {
     this.#parked.set(parked, watch)
   }
@@ -209,7 +209,7 @@ export class FetchWaits {
     for (const [parked, watch] of [...this.#parked]) parked.progressed(watch)
   }
 
-  /** The leader, its epoch or the existence of the partition changed: all parked fetches are answered now. */
+  /** Completes all parked fetches now, for example because the leader has changed or the partition was deleted. */
   completeAll(): void {
     for (const parked of [...this.#parked.keys()]) parked.complete()
   }
@@ -220,8 +220,8 @@ export class FetchWaits {
 }
 
 /**
- * A fetch that found fewer bytes than it asked for. `answer` runs once: when there are enough bytes, when the partition changes, at the
- * deadline, or when the connection ends.
+ * A fetch request that found fewer than `minBytes`. It is completed exactly once: when there are enough bytes, when the partition changes,
+ * at the deadline, or when the connection closes.
  */
 export class ParkedFetch {
   readonly #watches: readonly FetchWatch[]
@@ -238,7 +238,7 @@ export class ParkedFetch {
     this.#respond = o.respond
   }
 
-  /** Answers at once if enough bytes became visible while the request was still reading. */
+  /** Parks the request for up to `maxWaitMs`. Completes it at once if enough bytes became visible during its first read. */
   park(clock: Clock, maxWaitMs: number): void {
     for (let i = 0; i < this.#watches.length; i++) this.#count(i)
     if (this.#bytes >= this.#minBytes) {

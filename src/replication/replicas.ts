@@ -1,6 +1,7 @@
-// All partitions of this broker. Only committed changes of the metadata log open a log, give a replica its role, or delete it: lifecycle.ts
-// decides, and this file performs it. leader/ has the leader's side of a partition, follower/ the follower's.
-// A change ends roles and changes in-sync sets at once, because safety depends on that. The rest of its work runs in slices, in order.
+// All replicas on this broker, like Kafka's ReplicaManager. Only committed metadata changes open a log, give a replica its role, or delete
+// it: lifecycle.ts decides, and this file does the I/O. leader/ and follower/ have the two sides of replication.
+// Resignations and ISR changes are applied at once, because safety depends on them. All other work runs in order, in small slices that do
+// not block the event loop.
 import { type Env, isFullDisk, sleep, type Timer } from '../env/env.ts'
 import { TaskSlices } from '../env/task-slices.ts'
 import { Turnstile } from '../env/turnstile.ts'
@@ -48,63 +49,62 @@ interface Slot {
   readonly partition: number
   readonly lifecycle: Lifecycle
   replica: LocalReplica | undefined
-  /** Set from an election that needs a search for the best log until the leadership begins. */
+  /** Set if this replica was elected from outside the ISR and ELR (leader/longest-log.ts). Cleared when its leadership starts. */
   searchReason: SearchReason | undefined
-  /** Settles when no work on this partition is under way. */
+  /** Resolves when no work on this partition is in flight. */
   settling: Promise<void> | undefined
 }
 
 export interface ReplicasOptions {
   readonly nodeId: number
-  /** Identifies this process, and so tells its registration from an earlier one of this broker. */
+  /** Identifies this process. It distinguishes this broker's current registration from earlier ones. */
   readonly incarnationId: Uuid
   readonly store: LogStore
   readonly settingsOf: (topic: string) => TopicSettings
   readonly diskSpace: AppendSpace
   readonly budget?: AppendBudget
   /**
-   * Tells the controller that this broker's copy lost records, however long that takes. Then the partition is led elsewhere, or has no
-   * leader.
-   * @returns true when that change is applied here; false: it never will be
+   * Tells the controller that this broker's replica has lost records, without a timeout. The partition then gets another leader, or none.
+   * @returns true once this broker has applied that metadata change; false if it never will
    */
   readonly reportLoss: (replica: Omit<RuinedReplica, 'brokerId'>) => Promise<boolean>
   /** Asks the controller to let another replica lead. @returns false if none can */
   readonly yieldLeadership: (leader: Omit<ClosedLeader, 'brokerId'>) => Promise<boolean>
   /** This broker's leadership of the replica began (`leader` is set) or ended. */
   readonly roleChanged?: (replica: LocalReplica) => void
-  /** The lease is over, so another replica may lead by now. */
+  /** Called when the broker's lease expires. Another replica may be the leader by now. */
   readonly leaseEnded?: (replica: LocalReplica) => void
-  /** The lease was renewed after it was over: no other replica leads. */
+  /** Called when the broker's expired lease is renewed, which confirms that this replica is still the leader. */
   readonly leaseRenewed?: (replica: LocalReplica) => void
   readonly world: ReplicationWorld
   readonly follower: FollowerSettings
-  /** Bytes per second (throttle.ts). Not given: no limit. */
+  /** Bytes per second (throttle.ts). Default: no limit. */
   readonly throttledRates?: { readonly leader: () => number; readonly follower: () => number }
   readonly fail: (error: Error) => void
 }
 
 const OPENED_AT_ONCE = 32
-/** A deletion writes to `meta`, and the metadata log waits behind those writes. */
+/** Limits concurrent deletions. Each one writes to the `meta` database, and so delays writes of the metadata log. */
 const DELETED_AT_ONCE = 32
-/** For opening and deleting logs, which yields to the writes of other partitions. A slice takes about 8 ms of CPU time. */
+/** Logs are opened and deleted in slices of about 8 ms of CPU time, with pauses in which other partitions can write. */
 const LOG_SLICES = { tasksPerSlice: 50, maxPauseMs: 100 }
-/** For new roles, for which clients wait. A slice takes about 40 ms. Each one costs a round of fetches and a flush. */
+/** Role changes run in larger slices of about 40 ms, because clients wait for them, and each slice costs a round of fetches and a flush. */
 const ROLE_SLICES = { tasksPerSlice: 1000, maxPauseMs: 0 }
 const FULL_DISK_BACK_OFF_MS = 1000
-/** How often lagging followers are looked for within `lagTimeMaxMs`. */
+/** Number of checks for lagging followers per `lagTimeMaxMs`. */
 const TICKS_PER_LAG = 3
-/** A tick comes early if writes wait for a follower whose time runs out, but at most this many times in an interval. */
+/** The lag check runs early when a follower that holds up writes reaches its limit, but at most this many times per interval. */
 const MOST_EARLY_TICKS = 10
 
 export class Replicas {
-  /** The brokers that have stalled, as the controller has last said. */
+  /** The brokers that the controller last reported as stalled. */
   stalledIds: readonly number[] = []
   readonly #env: Env
   readonly #options: ReplicasOptions
   readonly #slots = new Map<Uuid, Slot[]>()
-  /** All open replicas. Undefined after a change, until somebody asks for them. */
+  /** Caches the result of `all()`. Reset when a replica is opened or deleted. */
   #openReplicas: readonly LocalReplica[] | undefined
-  /** By topic name. Cleared when any configuration changes. */
+  /** Cached topic settings, by topic name. Cleared when any configuration changes. */
   readonly #settings = new Map<string, TopicSettings>()
   readonly #opening = new Turnstile(OPENED_AT_ONCE)
   readonly #deleting = new Turnstile(DELETED_AT_ONCE)
@@ -115,7 +115,7 @@ export class Replicas {
   readonly #leaders: FollowedLeaders
   readonly #proposals: IsrProposals
   readonly #highWatermarks: HighWatermarks
-  /** The epoch of this broker's registration; -1 before it. */
+  /** This broker's epoch; -1 until it has registered. */
   #brokerEpoch = -1
   #lastLeaseMs = Number.NEGATIVE_INFINITY
   #leaseWatch: Timer | undefined
@@ -171,9 +171,9 @@ export class Replicas {
   }
 
   /**
-   * Opens the log of every partition that the image assigns to this broker. Must be called once, and `apply` with every later change. No
-   * replica leads or follows before the registration.
-   * @returns what recovery found in each log
+   * Opens the log of every partition that the metadata assigns to this broker. Call it once, and then call `apply` for each later change.
+   * No replica leads or follows until the broker has registered.
+   * @returns the recovery result of each log
    */
   async openAll(image: MetadataImage): Promise<ReplicaVerdict[]> {
     const expected = new Set<string>()
@@ -218,12 +218,12 @@ export class Replicas {
     this.#followers.imageMoved()
   }
 
-  /** Settles when all changes of these topics so far are carried out. */
+  /** Resolves when the pending operations on these topics have finished: opening logs, changing roles, and deleting logs. */
   async settled(topicIds: Iterable<Uuid>): Promise<void> {
     for (const topicId of topicIds) for (const slot of this.#slots.get(topicId) ?? []) await slot?.settling
   }
 
-  /** As `settled`, but settles after this time at the latest. */
+  /** Like `settled`, but resolves after `timeoutMs` at the latest. */
   settledWithin(topicIds: readonly Uuid[], timeoutMs: number): Promise<void> {
     return new Promise(resolve => {
       const timer = this.#env.clock.setTimer(Math.max(0, timeoutMs), resolve)
@@ -239,9 +239,9 @@ export class Replicas {
   }
 
   /**
-   * @param knownEpoch  the leader epoch that the client knows; -1: none. It is compared first, also by a follower: a client that is ahead
-   *   of this broker should ask it again
-   * @returns the replica when this broker leads the partition and serves it, else the error code to answer
+   * Returns the replica if this broker leads and serves the partition, otherwise the error code for the response.
+   * @param knownEpoch  the client's leader epoch, or -1. It is checked first, even on a follower, so that a client with newer metadata gets
+   *   UNKNOWN_LEADER_EPOCH and retries here
    */
   leaderOf(topic: TopicImage, partition: number, knownEpoch = -1): LocalReplica | number {
     const state = topic.partitions[partition]
@@ -256,7 +256,7 @@ export class Replicas {
       : NOT_LEADER_OR_FOLLOWER
   }
 
-  /** @returns the replica when consumers may read here, from the leader or a follower (KIP-392), else the error code to answer */
+  /** Returns the replica if consumers may read it here, as leader or follower (KIP-392), otherwise the error code for the response. */
   readableOf(topic: TopicImage, partition: number, knownEpoch = -1): LocalReplica | number {
     const replica = this.leaderOf(topic, partition, knownEpoch)
     if (typeof replica !== 'number') return replica
@@ -266,12 +266,12 @@ export class Replicas {
 
   // -------------------------------------------------------------------------------------------------------------------------- replication
 
-  /** Answers a fetch of a follower (method 4). @throws ProtocolError the sender is no follower of this broker */
+  /** Handles a follower's fetch request (RPC_FETCH). @throws ProtocolError if it is malformed, or has another node's replica id */
   handleFollowerFetch(payload: Buffer, peer: FollowerPeer): Promise<FollowerResponse> {
     return this.#followers.handle(payload, peer)
   }
 
-  /** Takes the promises of a follower (method 5). @throws ProtocolError they cannot be read */
+  /** Handles a follower's acknowledged offsets (RPC_ACK). @throws ProtocolError if the message is malformed */
   handleAcks(payload: Buffer, { nodeId: brokerId }: Pick<FollowerPeer, 'nodeId'>): void {
     const { brokerEpoch, acks } = decodeAcks(payload)
     for (const { topicId, partition, leaderEpoch, ackableOffset } of acks) {
@@ -280,8 +280,8 @@ export class Replicas {
   }
 
   /**
-   * Must be called whenever the lease on this broker's registration was renewed.
-   * @param o  wasOver: the lease has ended since the last call, even if its time was not over
+   * Must be called whenever the controller has renewed this broker's lease.
+   * @param o.wasOver  true if the caller knows that the lease had ended before this renewal
    */
   leaseRenewed(o: { readonly wasOver?: boolean } = {}): void {
     const wasOver = o.wasOver === true || this.#env.clock.now() > this.#lastLeaseMs
@@ -290,7 +290,7 @@ export class Replicas {
     this.#watchLease()
   }
 
-  /** When the lease ends without a renewal, requests that wait for other replicas are answered. */
+  /** Sets a timer that notifies all replicas if the lease expires without a renewal. */
   #watchLease(): void {
     if (this.#closed || !Number.isFinite(this.#lastLeaseMs)) return
     this.#leaseWatch ??= this.#env.clock.setTimer(this.#lastLeaseMs - this.#env.clock.now() + 1, () => {
@@ -300,14 +300,15 @@ export class Replicas {
     })
   }
 
-  /** True while the controller has taken partitions from this broker, and the metadata here do not say which. */
+  /** True while this broker knows that the controller has moved leaderships away from it, but has not applied that metadata yet. */
   get isOutdated(): boolean {
     return this.#isOutdated
   }
 
   /**
-   * An outdated broker serves only the partitions that it is known to keep, and those that it commits alone, which have no successor.
-   * @param kept  undefined: the metadata have arrived
+   * Suspends the leaders that the controller may have replaced while this broker's metadata is behind. A leader keeps serving if it is in
+   * `kept`, or if it is the only ISR member and meets min.insync.replicas, since no other replica can then be elected.
+   * @param kept  the partitions that this broker still leads; undefined once the metadata has caught up, which resumes all leaders
    */
   setOutdated(kept: KeptPartitions | undefined): void {
     this.#isOutdated = kept !== undefined
@@ -320,7 +321,7 @@ export class Replicas {
     this.#world.appendTimes = appendTimes
   }
 
-  /** The number of the fetch response that this broker awaits from that leader; undefined if it awaits none. */
+  /** The sequence number of the fetch response that this broker awaits from that leader; undefined if it awaits none. */
   awaitedResponseFrom(leaderId: number): number | undefined {
     return this.#leaders.awaitedResponseFrom(leaderId)
   }
@@ -345,7 +346,7 @@ export class Replicas {
     return state.replicas.map(brokerId => this.#brokerState(brokerId, state))
   }
 
-  /** From now on this broker follows the leaders of its partitions, and may lead under later changes. */
+  /** Called when this broker's registration is committed. Its replicas can now follow, and can lead after a new election. */
   #registered(brokerEpoch: number): void {
     if (this.#brokerEpoch === brokerEpoch) return
     this.#brokerEpoch = brokerEpoch
@@ -360,7 +361,7 @@ export class Replicas {
     for (const slot of this.#allSlots()) this.#step(slot, { type: 'otherIsBack' })
   }
 
-  /** Looks for lagging followers as long as this broker leads replicas of other brokers. */
+  /** Schedules the next check for lagging followers. The checks repeat while this broker leads any partition with followers. */
   #tickLater(dueInMs = Number.POSITIVE_INFINITY): void {
     if (this.#tick !== undefined || this.#closed) return
     const intervalMs = this.#options.follower.lagTimeMaxMs / TICKS_PER_LAG
@@ -380,7 +381,7 @@ export class Replicas {
     })
   }
 
-  /** Whether this broker leads the partition and answers clients. */
+  /** True if this broker leads the partition and serves clients. */
   serves(topicId: Uuid, partition: number): boolean {
     return this.#slots.get(topicId)?.[partition]?.replica?.isServing === true
   }
@@ -407,17 +408,17 @@ export class Replicas {
 
   /** Deletes segments below the log start offset in the background. Their records are no longer visible. */
   dropBelowStart({ highWatermark, log }: LocalReplica): void {
-    // A log that fails has stopped the node already, and a log that is being deleted needs no more of this.
+    // Errors can be ignored: a disk failure has already stopped the node, and a log that is being deleted needs no clean-up.
     log.deleteSegmentsBelowStart(highWatermark).catch(() => {})
   }
 
-  /** The disk has space again: logs that met its end take records again. */
+  /** Called when a full disk has space again. Logs accept records again, and logs that could not be opened are retried. */
   resume(): void {
     for (const { log } of this.all()) log.resume()
     for (const slot of this.#allSlots()) this.#step(slot, { type: 'spaceFreed' })
   }
 
-  /** Answers all parked fetches of clients now, because the node closes. Followers go on fetching: accepted records still wait for them. */
+  /** Completes the parked fetches of clients at shutdown. Followers keep fetching, because pending produce requests still need them. */
   releaseFetches(): void {
     for (const replica of this.all()) replica.fetchWaits.completeAll()
   }
@@ -479,7 +480,7 @@ export class Replicas {
     }
   }
 
-  /** @returns the work that begins now, if any */
+  /** Passes an event to the lifecycle, and performs its synchronous effects. @returns the asynchronous operation to start, if any */
   #perform(slot: Slot, event: LifecycleEvent): LifecycleWork | undefined {
     for (const effect of step(slot.lifecycle, event)) {
       switch (effect.type) {
@@ -523,8 +524,8 @@ export class Replicas {
   }
 
   /**
-   * Opening a log may write: damaged bytes are copied before they are cut off. On a full disk the opening fails, and is repeated when the
-   * disk has space.
+   * Opens and recovers the log. Recovery may need disk space, because it saves damaged bytes before it truncates them. On a full disk it
+   * fails, and is retried when there is space.
    */
   async #open(slot: Slot, isAgain: boolean): Promise<LifecycleEvent> {
     const { topic, topicId, partition } = slot
@@ -558,13 +559,14 @@ export class Replicas {
     }
   }
 
-  /** Readies the log for a new role. The records that a damaged log has lost are filled in from the leader, if another broker leads. */
+  /** Prepares the log for a new role. If the log was corrupt and becomes a follower, it later fetches the lost records from the leader. */
   async #prepare(slot: Slot, { state, acceptsDamage }: Extract<LifecycleWork, { type: 'prepare' }>): Promise<LifecycleEvent> {
     const { topic, partition } = slot
     await this.#roleSlices.enter()
     const { changing, log } = slot.replica!
     await changing
-    // A full disk may refuse followed records that are not written yet. Followers that hold them would take them for the new leader's.
+    // Write all fetched records before leading. If a full disk dropped them later, this leader would reuse their offsets, and followers
+    // that still have the old records would not notice the divergence.
     if (state.leader === this.#options.nodeId && log.writtenOffset < log.logEndOffset) await log.flush().catch(() => {})
     if (acceptsDamage) {
       const follows = state.leader !== this.#options.nodeId
@@ -601,7 +603,7 @@ export class Replicas {
       .then(isAgreed => this.#step(slot, { type: 'lossReported', isAgreed }))
   }
 
-  /** The log is opened again, which sets the damage aside. */
+  /** Called when a read finds corrupt data. The log is reopened, and recovery moves the damaged bytes to a separate file. */
   #damaged(slot: Slot, log: PartitionLog): void {
     if (slot.replica?.log !== log || slot.lifecycle.log !== 'open' || this.#closed) return
     this.#env.logger.log('error', 'stopped leading: the log is damaged', { topic: slot.topic, partition: slot.partition })
@@ -660,7 +662,7 @@ export class Replicas {
   }
 }
 
-/** @returns false if the work met a full disk */
+/** @returns false if `work` failed because the disk is full */
 function hasSpace(work: Promise<void>): Promise<boolean> {
   return work.then(
     () => true,

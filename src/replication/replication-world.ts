@@ -1,6 +1,6 @@
-// The interface between replication and the node around it. Through it replicas send fetches and promises to leaders, and changes of
-// in-sync sets to the controller. The node passes in the fetches and promises of followers (Replicas.answerFollower, Replicas.promised),
-// every renewed lease (Replicas.leaseRenewed) and the changes of the metadata log (Replicas.apply).
+// The interface between replication and the rest of the node. Replicas use it to send fetches and acknowledged offsets to leaders, and ISR
+// changes to the controller. In the other direction, the node calls `Replicas`: `handleFollowerFetch`, `handleAcks`, `leaseRenewed`, and
+// `apply` for metadata changes.
 import type { LocalStart } from '../log/tiers.ts'
 import type { OldLeader } from '../metadata/decide/brokers.ts'
 import type { MetadataImage } from '../metadata/image/image.ts'
@@ -19,13 +19,13 @@ export function keyOf({ topicId, partition }: PartitionId): string {
   return `${topicId}/${partition}`
 }
 
-/** A broker with the epoch of its registration, as a proposed in-sync set names it (KIP-903). */
+/** A member of a proposed ISR: a broker id with its broker epoch (KIP-903). */
 export interface IsrMember {
   readonly brokerId: number
   readonly brokerEpoch: number
 }
 
-/** In-sync sets that leaders of this broker propose. */
+/** An AlterPartition request: the ISR changes that this broker proposes as leader. */
 export interface IsrRequest {
   readonly brokerId: number
   readonly brokerEpoch: number
@@ -40,7 +40,7 @@ export interface IsrRequest {
   }[]
 }
 
-/** An error says that a change was not made. NONE says nothing: a change that was made arrives with the metadata log. */
+/** An AlterPartition response. Only its errors are used: an accepted change takes effect when it arrives in the metadata log. */
 export interface IsrResponse {
   readonly errorCode: number
   readonly topics: readonly {
@@ -50,25 +50,25 @@ export interface IsrResponse {
 }
 
 export interface ReplicationWorld {
-  /** The metadata log as far as it is applied here. */
+  /** The cluster metadata that this node has applied so far. */
   image(): MetadataImage
-  /** Until this time (clock.now()) this broker may acknowledge records of its partitions; infinite for a quorum of one. */
+  /** When this broker's lease expires, by `clock.now()`. Until then it may commit records as a leader. Infinity for a quorum of one. */
   leaseUntil(): number
-  /** The delay with which the timers of this node have come repeatedly (src/env/lateness.ts), and its longest recent flush. Missing: 0. */
+  /** The recurring delay of this node's timers (src/env/lateness.ts), and its slowest recent flush. Default: both 0. */
   slowness?(): { readonly delayMs: number; readonly flushMs: number }
-  /** Whether the last process of that broker was demoted, or the present one. Missing: false. */
+  /** True if the controller has marked that broker as slow, in its current or its previous incarnation. Default: false. */
   wasDemoted?(brokerId: number): boolean
   /** Sends proposals to the active controller. Rejects with any error if the outcome is unknown; the request is then repeated. */
   alterPartition(request: IsrRequest): Promise<IsrResponse>
   /**
-   * Tells the active controller that the leader of that epoch lacks acknowledged records that this broker has.
-   * @returns whether another copy leads next; false: no other copy counts, and the leader stays. Rejects with any error if the outcome is
-   * unknown
+   * Tells the active controller that the partition's leader lacks committed records that this broker has. Rejects if the outcome is
+   * unknown.
+   * @returns true if another replica will lead; false if none is eligible, so that the leader stays
    */
   reportOldLeader(report: OldLeader): Promise<boolean>
   /**
-   * Method 4 (fetch), data lane. Rejects with any error if there is no answer in time, or if the connection ends. The caller must release
-   * the buffer reference of the response.
+   * Sends a fetch request to a leader (RPC_FETCH, on the data connection). Rejects on a timeout, or if the connection closes. The caller
+   * must release the buffer reference of the response.
    */
   fetchFrom(
     leaderId: number,
@@ -76,21 +76,21 @@ export interface ReplicationWorld {
     timeoutMs: number,
   ): Promise<{ readonly payload: Buffer; readonly bufferRef: BufferRef | undefined }>
   /**
-   * Asks the leader of that epoch where a follower begins that does not copy its remote records.
-   * @returns undefined if the leader gives no answer, or cannot tell. Missing: it never does
+   * Requests the leader's local log start offset, at which a follower starts if earlier records are only in tiered storage.
+   * @returns undefined if the leader does not respond, or does not know the offset
    */
   localStartOf?(
     leaderId: number,
     request: PartitionId & { readonly leaderEpoch: number; readonly isEmpty: boolean },
   ): Promise<LocalStart | undefined>
-  /** Method 5 (promise), control lane. The message may be lost; the caller repeats it. */
+  /** Sends acknowledged offsets to a leader (RPC_ACK, on the control connection). The message may be lost, so the caller resends it. */
   sendAcks(leaderId: number, payload: readonly Uint8Array[]): void
 }
 
 /** A broker at the other end of an internal connection (an RpcSender is one). */
 export interface FollowerPeer {
   readonly nodeId: number
-  /** @returns stops listening */
+  /** @returns a function that removes the listener */
   onClose(listener: () => void): () => void
 }
 
@@ -100,15 +100,15 @@ export interface FollowerSettings {
   /** High watermarks that moved are stored at least this often. */
   readonly highWatermarkCheckpointMs: number
   readonly fetchWaitMaxMs: number
-  /** 1 when not given. */
+  /** replica.fetch.min.bytes. Default: 1. */
   readonly fetchMinBytes?: number
-  /** The most bytes of one partition in one answer. A larger batch is sent alone. */
+  /** Maximum bytes per partition in one response. A batch that is larger than this is still sent. */
   readonly fetchMaxBytes: number
   readonly fetchResponseMaxBytes: number
   readonly fetchBackoffMs: number
 }
 
-/** The world of a cluster with one broker. */
+/** The implementation for a cluster with a single broker, which replicates nothing. */
 export const ALONE: Omit<ReplicationWorld, 'image'> = {
   leaseUntil: () => Number.POSITIVE_INFINITY,
   alterPartition: () => Promise.reject(new Error('this broker is alone')),

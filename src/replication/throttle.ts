@@ -1,12 +1,12 @@
-// Limits how fast replicas catch up, so that moving partitions does not slow down clients. leader.replication.throttled.rate limits the
-// bytes that this broker sends, follower.replication.throttled.rate the bytes that it fetches. Both hold for the replicas that the topic's
-// lists name. A replica in the in-sync set is never limited.
-// Facts: KIP-73, kafka.server.ReplicationQuotaManager, ReplicaManager.shouldLeaderThrottle. Where we differ from Kafka: a transfer of more
-// bytes than the rate allows is followed by a wait until the rate has caught up. Kafka measures the rate over time windows.
+// Limits how fast replicas catch up, so that a reassignment does not slow down clients. leader.replication.throttled.rate limits the bytes
+// that this broker sends, and follower.replication.throttled.rate the bytes that it fetches. Both apply only to replicas that the topic
+// lists as throttled, and never to a member of the ISR.
+// Sources: KIP-73, kafka.server.ReplicationQuotaManager, ReplicaManager.shouldLeaderThrottle. Difference from Kafka: each transfer is
+// followed by a wait in proportion to its size. Kafka measures the rate over time windows.
 import type { Clock } from '../env/env.ts'
 import { type Debt, settle } from '../limits/rate-debt.ts'
 
-/** After this time the wait is looked at again: the rate may have been changed, or the replica may have joined the in-sync set. */
+/** The throttle is rechecked at least this often, because the rate may change, or the replica may join the ISR. */
 const LONGEST_WAIT_MS = 500
 
 export class CatchUpThrottle {
@@ -29,7 +29,7 @@ export class CatchUpThrottle {
     return Math.min(LONGEST_WAIT_MS, Math.ceil((this.#debt.amount / ratePerSecond) * 1000))
   }
 
-  /** The most bytes of one transfer: those of one second. */
+  /** Maximum size of one transfer: one second's worth of bytes. */
   get maxBytes(): number {
     return Math.max(1, this.#rate())
   }

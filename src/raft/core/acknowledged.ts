@@ -1,10 +1,12 @@
-// How much of the committed log each voter had on its disk, as far as this node was informed.
-// A voter that comes back with less has an old copy of its data directory: a restored backup, or a copy that was made while it ran.
-// Raft assumes that this never happens (§5.2, §5.4): with the vote of such a voter,
-// a leader without all committed entries could be elected. So this voter neither votes nor is elected before it has caught up.
+// Detects a voter that has lost committed entries because it runs on an *old copy* of its data directory, such as a restored backup. Raft
+// assumes that this never happens (§5.2, §5.4). Such a voter neither votes nor is elected until it has caught up.
 //
-// Only committed entries count, because a follower may rightly truncate later ones. The leader knows how many of them each voter has,
-// and reports it in its fetch responses. The check finds nothing if no running node has received such a report; history.ts then takes over.
+// Example. Voters 1 and 2 have committed offsets 0 to 9, and voter 3 has only 0 to 5. Voter 2 is restored from a backup with 0 to 3. In
+// plain Raft, 2 could now elect 3, and offsets 6 to 9 would be lost. Here, if 3 has heard that 2 once acknowledged more than offsets 0 to
+// 3, its vote request says so. Voter 2 sees that its log has shrunk, and refuses.
+//
+// The leader sends each voter's acknowledged offset in its fetch responses. Only committed entries count, because a follower may rightly
+// truncate later ones. If no running node has received these offsets, the loss goes unnoticed here, and history.ts detects it later.
 // Difference from Kafka: KIP-853 also identifies a voter by its node id and directory, but Kafka has no such check.
 
 import type { Voter } from '../types.ts'
@@ -15,13 +17,13 @@ import type { RaftState } from './state.ts'
 export interface Acknowledged {
   readonly nodeId: number
   readonly directoryId: string
-  /** Exclusive: all entries before it were committed and on the disk of that directory. */
+  /** All entries before this offset were committed, and this voter had flushed them. */
   readonly offset: number
 }
 
 type Key = Pick<Voter, 'nodeId' | 'directoryId'>
 
-/** The offset for this voter; 0 if nothing is known. */
+/** The highest committed offset that this voter is known to have flushed; 0 if unknown. */
 export function acknowledgedBy({ acknowledged }: Pick<RaftState, 'acknowledged'>, voter: Key): number {
   return acknowledged.get(replicaKey(voter))?.offset ?? 0
 }
@@ -37,15 +39,15 @@ export function hasLostEntries({ acceptsOldCopy, log, lostOffset }: RaftState): 
 }
 
 /**
- * Call it when this node has all entries that its leader has committed in the present epoch. No voter had more, except in another history,
- * and this log may never grow to an offset of that one.
+ * Drops acknowledged offsets above the high watermark. Call it only when this node's high watermark is up to date in the current epoch. A
+ * higher offset can then only come from a discarded history of the log (history.ts), and could block a voter for ever.
  */
 export function forgetOtherHistories(state: RaftState): void {
   for (const [key, { offset }] of state.acknowledged) if (offset > state.highWatermark) state.acknowledged.delete(key)
   state.lostOffset = Math.min(state.lostOffset, state.highWatermark)
 }
 
-/** Leader only: the offsets that it reports to its followers. */
+/** Leader only. Updates and returns the acknowledged offset of each voter, for a fetch response. */
 export function acknowledgedByVoters(state: RaftState): readonly Acknowledged[] {
   const { log, highWatermark, voters } = state
   const { replicas } = state.leader

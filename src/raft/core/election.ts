@@ -1,14 +1,15 @@
-// Elections: pre-votes, votes, and the responses of voters. Raft §5.2, §5.4.1; KIP-996. Timing is in preferences.ts. The safety rules:
-// 1. A voter grants one vote per epoch, and the vote is on disk before it is sent. It counts whenever it arrives within its epoch.
-// 2. A voter grants no vote to a candidate whose log is older than its own: Raft's election restriction.
-// 3. A node that is known to lack committed entries is not elected. If it once had them, it does not vote either (acknowledged.ts),
-//    except for the history that it has yielded to.
+// Elections: pre-votes, votes and their responses. Raft §5.2, §5.4.1; KIP-996. Timing is in preferences.ts. The safety rules:
+// 1. A voter grants one vote per epoch, and saves it to disk before it responds. A late vote still counts within its epoch.
+// 2. A voter refuses a candidate whose log is older than its own (Raft's election restriction), with the two exceptions below.
+// 3. A node that is known to lack committed entries is not elected. A node that has lost entries does not vote either (acknowledged.ts),
+//    unless it discarded them for the candidate's history, or the operator has set `acceptsOldCopy`.
 //
-// Rule 2 has two exceptions (history.ts). An older log gets the vote if it has committed entries that the voter lacks, and
-// - `complete`: it also has all entries that the voter knows to be committed. Within one history this loses nothing: the voter's newer
-//   entries contradict committed ones, so they were never committed.
-// - `prevailing`: there are two histories, and brokers have used only the candidate's. The voter's own committed entries are then lost.
-//   Rule 3 does not apply, because it would compare offsets of two histories.
+// The exceptions to rule 2 (`standingOf` in history.ts). In both, the candidate has committed entries that the voter lacks.
+// - `complete`: the candidate also has every entry that the voter knows to be committed. Example: both have offsets 0 to 4. The candidate
+//   also has 5 and 6 of epoch 2, and knows that they are committed. The voter has an uncommitted offset 5 of epoch 3. Its log is newer,
+//   but contradicts a committed entry, so it grants its vote.
+// - `prevailing`: the two have conflicting committed entries, and brokers have acted only on the candidate's. The voter grants its vote,
+//   and later discards its own log. Rule 3 is skipped, because offsets of different histories cannot be compared.
 
 import type { EndQuorumEpoch, PreVote, PreVoteResponse, Vote, VoteResponse } from '../messages.ts'
 import { isCounted, isOnlyVoter, isRefilling, majorityOf, peersOf } from '../voters.ts'
@@ -38,14 +39,15 @@ export function startPreVote(step: Step): void {
   if (isOnlyVoter(state)) return void becomeCandidate(step)
   loseLeader(state)
   state.election.dueAt = now + electionWait(step)
-  // This node may be a voter only in its outdated log. Then no leader announces itself to it.
+  // A node that lacks entries must not be a candidate. It looks for the leader itself: if it was removed from the voters meanwhile, no
+  // leader will send it BeginQuorumEpoch.
   if (hasLostEntries(state) || isRefilling(state)) return void discoverLeader(step)
   state.role = 'prospective'
   state.election.granted.add(state.nodeId)
   requestVotes(step)
 }
 
-/** Begins the next epoch with a vote for itself. The other voters are asked when that vote is on disk. */
+/** Starts the next epoch and votes for this node. The vote requests are sent once that vote is on disk. */
 export function becomeCandidate(step: Step): void {
   const { state, now } = step
   enterEpoch(step, state.epoch + 1, state.nodeId)
@@ -78,13 +80,13 @@ export function onElectionTick(step: Step): void {
 }
 
 /**
- * Does not check whether either node is a voter in our log. The candidate is a voter in its own log, and it asks this node because we are a
- * voter there. A majority of a new voter set may need nodes that do not know this set yet (thesis §4.1; KIP-853).
+ * Handles a pre-vote request. It deliberately does not check that the candidate or this node is in the local voter set. That set may be
+ * outdated, and a majority of the new set may need this node's vote (Raft thesis §4.1; KIP-853).
  */
 export function onPreVote(step: Step, request: PreVote): void {
   const { state } = step
   const { from, epoch } = request
-  if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // the leader does not ask for votes
+  if (epoch === state.epoch && from === state.leaderId) leaderIsGone(step) // a leader that requests votes has stepped down
   const isLogAcceptable = checkCandidateLog(step, request)
   const knowsLeader = state.role === 'leader' || (state.leaderId !== -1 && state.follower.hasFetched)
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && !knowsLeader && !waitsForVotes(step)
@@ -99,7 +101,7 @@ export function onPreVoteResponse(step: Step, { from, epoch, granted, leaderId, 
   if (epoch !== state.epoch || state.role === 'leader') return
   notePreVoteResponse(step, { from, isVoting })
   if (!granted && learnOfLeader(step, leaderId, from)) return
-  // This node may have learned during the round that it has an old copy.
+  // During the round, this node may have learned that it has lost committed entries. Then it must not become a candidate.
   if (state.role !== 'prospective' || hasLostEntries(state)) return
   count(state, from, granted)
   if (isMajority(state, state.election.granted)) becomeCandidate(step)
@@ -111,11 +113,11 @@ export function onVote(step: Step, request: Vote): void {
   const { from, epoch } = request
   const isLogAcceptable = checkCandidateLog(step, request)
   const isEligible = request.voterDirectoryId === state.directoryId && epoch === state.epoch && state.leaderId === -1
-  // A repeated request must pass the other checks again, because another directory may use that node id.
+  // A repeated request is checked again in full, because it may come from a different data directory with the same node id.
   const isFree = state.votedFor === from || state.votedFor === -1
   const granted = isEligible && isFree && isLogAcceptable
   if (!granted) return void send(step, from, { type: 'voteAnswer', granted, leaderId: state.leaderId })
-  // A repeated request must not shorten the wait for slow voters.
+  // A repeated request must not shorten the election timeout, which may have been extended for voters with slow disks.
   const notBefore = state.votedFor === from ? state.election.dueAt : now
   if (state.votedFor === -1) {
     loseLeader(state)
@@ -152,7 +154,7 @@ export function onEndQuorumEpoch(step: Step, { from, epoch, successors }: EndQuo
   if (place === 0 && state.isVoter && !isRefilling(state) && !isDiskStalled(state, step.now)) becomeCandidate(step)
 }
 
-/** Asks all voters that have not answered in this round. */
+/** Sends the vote or pre-vote request to all voters that have not responded in this round, or just to the voter `only`. */
 export function requestVotes(step: Step, only?: number): void {
   const { state, now } = step
   state.election.resendAt = now + state.electionTimeoutMs / 4
@@ -183,12 +185,12 @@ function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean 
   return supporters.size - (isCounted(state) ? 0 : 1) >= majorityOf(state.voters)
 }
 
-/** Takes note of what the request says about the logs. @returns true if both logs allow a vote for this candidate */
+/** Returns true if the two logs allow a vote for this candidate. Also records a data loss or conflict that the request reveals. */
 function checkCandidateLog({ state, effects }: Step, request: PreVote | Vote): boolean {
   const standing = standingOf(state, request.history)
   if (standing === 'rival')
     effects.push({ type: 'metOtherHistory', nodeId: request.from, foundBy: 'voter', commonOffset: 0, mustYield: false })
-  // The offsets of another history say nothing about this node's log.
+  // Return before `noteVoterHad`: an offset from a conflicting history would wrongly suggest that this node has lost entries.
   if (standing === 'rival' || standing === 'incomplete') return false
   if (standing === 'prevailing') return true
   noteVoterHad(state, request)
@@ -200,9 +202,10 @@ function noteVoterHad(state: RaftState, { voterDirectoryId, voterHadOffset }: Pr
   noteAcknowledged(state, { nodeId: state.nodeId, directoryId: state.directoryId, offset: voterHadOffset })
 }
 
-/** True if this node or the candidate has an old copy of its data directory. */
+/** True if this node or the candidate has lost committed entries that it had acknowledged. */
 function areEntriesLost(state: RaftState, { from, directoryId, endOffset, lastEpoch }: PreVote | Vote): boolean {
-  // This node emptied its log for a leader, and has no entry of that epoch yet. A candidate with one has all earlier entries.
+  // Exception: this node discarded its log on purpose, to copy the log of the leader of `yieldedEpoch`. It may vote for a candidate that
+  // has reached that epoch, because such a candidate has all earlier entries.
   const canRefill = isRefilling(state) && lastEpoch >= state.history.yieldedEpoch
   return (
     (hasLostEntries(state) && !canRefill) || (!state.acceptsOldCopy && endOffset < acknowledgedBy(state, { nodeId: from, directoryId }))

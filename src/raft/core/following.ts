@@ -13,20 +13,20 @@ import { awaitLeader, becomeFollower, fetchFromNamedLeader, leaderIsGone, learnO
 import type { FollowerState, RaftState, Step } from './state.ts'
 import { forgetVotersFrom, noteVoters, restartVoters } from './voter-sets.ts'
 
-/** A hint does not repeat a request that was sent less than this many milliseconds ago. */
+/** A gossip hint does not trigger a retry of a request that is younger than this. */
 const HINT_RETRY_MS = 50
-/** Milliseconds until the next request of an observer that knows no leader, or whose snapshot no longer exists. */
+/** Wait before the next request if no leader is known, the requested snapshot is gone, or the logs have conflicting histories. */
 const SEARCH_MS = 100
 
-/** Asks the leader for the next entries. Without a leader, an observer asks the next voter who leads. */
+/** Requests the next entries or snapshot chunk from the leader. An observer without a leader tries the voters in turn. */
 export function sendFetch(step: Step): void {
   const { state, now } = step
   const { log } = state
   const { receiving } = state.follower
   const to = state.leaderId === -1 ? nextVoter(state) : state.leaderId
   if (to === undefined) return void (state.follower.nextRequestAt = Number.POSITIVE_INFINITY)
-  // A repeated request has high watermark 0, so that the leader answers at once instead of waiting for a change.
-  // With another configuration, the leader may hold requests for longer than this node waits.
+  // A retry carries high watermark 0, which makes the leader respond at once. Otherwise a leader with a longer configured fetch timeout
+  // could park every request until this node times out.
   const highWatermark = state.follower.isRequestInFlight ? 0 : state.highWatermark
   state.follower.isRequestInFlight = true
   state.follower.nextRequestAt = now + (state.leaderId === -1 ? SEARCH_MS : state.fetchTimeoutMs / 2)
@@ -38,16 +38,16 @@ export function sendFetch(step: Step): void {
   }
 }
 
-/** For a voter that may not ask for pre-votes. The next voter responds as the leader, or names it. */
+/** Looks for the leader without starting an election: sends a fetch to the next voter, which responds as leader or names the leader. */
 export function discoverLeader(step: Step): void {
   const to = nextVoter(step.state)
   if (to !== undefined) fetchFromNamedLeader(step, to)
 }
 
 /**
- * A hint is not trusted. It only makes this node send a request to the named leader; only that node's own answer, in its own epoch,
- * makes it the leader. A request is sent if this node knows no leader in this epoch, or only one of an older epoch.
- * The known leader is asked again if the hint names more committed entries than the leader did, because the last request may be lost.
+ * Handles a gossip hint about the leader. Hints are not trusted, and only trigger a fetch request:
+ * - If this node knows no leader for the hinted epoch, it fetches from the hinted node, and follows it only if it responds as leader.
+ * - If the hint shows that the known leader has moved ahead, this node resends its fetch request, which may have been lost.
  */
 export function onHint(step: Step, { epoch, leaderId, committedOffset }: RaftEvent & { readonly type: 'hinted' }): void {
   const { state, now } = step
@@ -97,7 +97,7 @@ export function onFetchResponse(step: Step, response: FetchResponse): void {
   }
 }
 
-/** Empties the log. The node then gets the leader's history from its beginning. */
+/** Discards this node's log because it conflicts with the leader's. The node then fetches the leader's log from the beginning. */
 export function giveUpHistory(step: Step, voters: readonly Voter[]): void {
   const { state } = step
   if (isLeadersHistory(state) !== false) return
@@ -108,13 +108,16 @@ export function giveUpHistory(step: Step, voters: readonly Voter[]): void {
   state.follower.nextRequestAt = step.now
 }
 
-/** A leader of an older release does not compare histories. It shows another one only by asking this node to cut committed entries. */
+/**
+ * Detects a conflicting history when the leader runs an older release, which does not check for one. The only sign is a response that would
+ * make this node truncate committed entries.
+ */
 function inferOtherHistory(state: RaftState, { diverging, highWatermark }: FetchResponse): Omit<OtherHistory, 'nodeId'> | undefined {
   if (diverging === null || endOfCommon(state.log, diverging) >= historyOf(state).committedOffset) return undefined
   return { commonOffset: 0, mustYield: highWatermark > diverging.endOffset || state.acceptsOldCopy, foundBy: 'follower' }
 }
 
-/** The node goes on asking, because the leader may resign or change its verdict. */
+/** Reports that the leader has a conflicting history. This node keeps fetching, because the leader may resign or decide differently. */
 function meetOtherHistory(step: Step, other: Omit<OtherHistory, 'nodeId'>): void {
   const { state, now, effects } = step
   noteResponse(step)
@@ -123,7 +126,7 @@ function meetOtherHistory(step: Step, other: Omit<OtherHistory, 'nodeId'>): void
   effects.push({ type: 'metOtherHistory', nodeId: state.leaderId, ...other })
 }
 
-/** The node that was asked does not lead. If it was our leader, this epoch no longer has one. */
+/** The fetch request went to a node that is not the leader. If this node was following it, that leader has stepped down. */
 export function onFetchRefused(step: Step, { from, epoch, leaderId }: FetchRefused): void {
   const { state, now } = step
   if (epoch !== state.epoch) return
@@ -150,7 +153,7 @@ export function onSnapshotChunk(step: Step, { from, epoch, snapshot, index, chun
   if (snapshot.endOffset > state.highWatermark) install(step, receiving)
 }
 
-/** A flush has finished. The leader is informed at once. */
+/** Sends the new flushed offset to the leader at once, without waiting for the next fetch request. */
 export function reportFlush(step: Step): void {
   const { state } = step
   const { endOffset: fetchOffset, flushedOffset } = state.log
@@ -164,7 +167,7 @@ function nextVoter(state: RaftState): number | undefined {
   return others.length === 0 ? undefined : others[state.follower.nextVoter++ % others.length]!.nodeId
 }
 
-/** True if this is the leader's answer to a request that is under way. */
+/** True if the message comes from the current leader, and a request to it is in flight. */
 function isExpected(state: RaftState, { from, epoch }: { readonly from: number; readonly epoch: number }): boolean {
   return epoch === state.epoch && from === state.leaderId && state.role !== 'leader' && state.follower.isRequestInFlight
 }
@@ -172,7 +175,7 @@ function isExpected(state: RaftState, { from, epoch }: { readonly from: number; 
 function noteResponse(step: Step): void {
   const { state, now } = step
   const limitMs = state.fetchTimeoutMs
-  // After half of the fetch timeout a request is repeated, and answered at once.
+  // A response is due within half the fetch timeout, when the request is retried. Only the time beyond that counts as a delay.
   if (state.follower.hasFetched) noteLate(state.lateness, { lateMs: now - state.follower.lastResponseAt - limitMs / 2, limitMs }, now)
   state.follower.lastResponseAt = now
   state.follower.hasFetched = true
@@ -202,7 +205,13 @@ function continuesLog(log: LogIndex, batches: FetchResponse['batches'], leaderEp
   return true
 }
 
-/** Truncates what the leader's log does not have. If an older epoch differs too, the next response says so. */
+/**
+ * Truncates the entries that the leader does not have. This can take several fetches, one for each diverging epoch.
+ *
+ * Example: this log has epoch 1 at offsets 0 to 4, and epoch 3 at 5 to 7. The leader has no epoch 3, and responds that its epoch 2 ends at
+ * 6. This log has no epoch 2, so it is truncated to 5, the end of epoch 1. If the leader's epoch 1 ends at 4, the next response truncates
+ * it to 4.
+ */
 function truncateDiverged(step: Step, diverging: NonNullable<FetchResponse['diverging']>): void {
   const { state, effects } = step
   const { log } = state
@@ -219,8 +228,7 @@ function endOfCommon(log: LogIndex, diverging: NonNullable<FetchResponse['diverg
 }
 
 function startReceiving(state: RaftState, snapshot: SnapshotId): void {
-  // A snapshot that is not ahead of us is useless, or was offered for an earlier state of our log.
-  // The entries after it are requested again.
+  // Ignore a snapshot that ends at or below the high watermark: it has nothing new. The next request is then a normal fetch.
   if (snapshot.endOffset > state.highWatermark) state.follower.receiving = { snapshot, chunks: [] }
 }
 

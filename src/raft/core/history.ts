@@ -1,18 +1,21 @@
-// Tells two histories of the metadata log apart. Raft assumes that no voter forgets anything. If one has an old copy of its data directory,
-// and no running node knows that (acknowledged.ts), it forms a majority with voters that were down. That majority lacks committed entries,
-// and uses their offsets and epochs again. So:
-// - The first entry of an epoch carries a mark of its leader's process. Equal epoch, mark and offset mean equal logs up to there.
-// - Each node remembers across restarts how much of its log is committed.
-// - Each vote request and each fetch request describes the sender's log. A node with another history is not counted and gets
-//   no entries. It gives its history up (src/node/recovery/other-history.ts), unless only its history was used by brokers.
-//   One comparison per epoch is not enough: on an old copy, the same leader can win the same epoch again while a follower is paused.
+// Detects conflicting *histories* of the metadata log: two logs with different committed entries at the same offsets.
 //
-// Invariants, which fuzz/raft checks by the contents of the logs:
-// 1. Without an old copy, no node meets another history, and all guarantees of Raft hold.
-// 2. No log mixes two histories: each one is the beginning of a log that some leader had.
-// 3. A node loses an entry that it knows to be committed only by giving up its whole history, which it reports.
-// 4. When all voters run, they settle on one history. If brokers have used only one, that one wins; if both, the running leader's.
-//    But if every majority needs a voter that is known to be an old copy, the quorum waits for an operator (acknowledged.ts).
+// Raft rules this out, as long as no voter loses data. But a voter may be restored from an old copy of its data directory, unnoticed by
+// acknowledged.ts. It can then form a majority with voters that were down, and reuse committed offsets and epochs. To detect that:
+// - The first entry of each epoch carries a *mark*, the random id of the leader's process. If two logs have the same epoch and mark at an
+//   offset, they are equal up to that offset.
+// - Each node stores its committed offset across restarts.
+// - Every vote request and fetch request summarises the sender's log. Once per epoch would not be enough: a leader that is restored from an
+//   old copy can win the same epoch again while a follower is paused.
+// A node that conflicts with the leader gets no entries and does not count towards a majority. It *yields*: it discards its log
+// (src/node/recovery/other-history.ts). The exception is when brokers have acted on (*used*) only that node's history.
+//
+// Invariants, which fuzz/raft checks against the contents of the logs:
+// 1. Without an old copy, there is no conflict, and all guarantees of Raft hold.
+// 2. No log mixes two histories: each log is a prefix of a log that some leader had.
+// 3. A node loses an entry that it knows to be committed only by discarding its whole log, and it reports that.
+// 4. When all voters run, they converge on one history: the only one that brokers have used, or else the running leader's. But if every
+//    majority needs a voter that is known to be an old copy, the quorum waits for an operator (acknowledged.ts).
 //
 // Example. Voters 1, 2 and 3 have offsets 0 to 2. Voter 3 goes down, and the directory of 2 is copied. 1 and 2 commit offsets 3 to 5 in
 // epoch 2, and stop. Then 2 starts on the copy, and 3 starts too. Neither knows of epoch 2, so they use it again for offsets 3 to 7.
@@ -21,9 +24,9 @@
 //   voter 1     1a 1a 1a 2b 2b 2b          epoch and mark
 //   voters 2, 3 1a 1a 1a 2c 2c 2c 2c 2c
 //
-// Voter 1 returns, and fetches at offset 6 with last epoch 2. In plain Raft the logs match, and it appends 6 and 7 to other entries.
-// Here the leader sees two marks for epoch 2, and responds that the logs split at 3. If brokers have used its later entries, 1 gives
-// up its log. If they have used only those of 1, the leader resigns, and 2 and 3 elect 1 although its log is shorter. Then they yield.
+// Voter 1 returns, and fetches at offset 6 with last epoch 2. In plain Raft the logs would match, and 1 would append offsets 6 and 7. Here
+// the leader sees two marks for epoch 2, and responds that the logs split at 3. If brokers have used the entries 2c, voter 1 yields. If
+// they have used only the entries 2b, the leader resigns, and 2 and 3 elect 1 although its log is shorter. Then 2 and 3 yield.
 //
 // Difference from Kafka: Kafka compares only epochs and offsets.
 import type { EntryBatch } from '../store.ts'
@@ -32,56 +35,59 @@ import { readEpochs } from '../voter-entry.ts'
 import { isVoter } from '../voters.ts'
 import type { RaftState } from './state.ts'
 
-/** Epochs that a node remembers and sends. Logs that have none of them in common are compared as in plain Raft. */
+/** The number of recent epochs that a node remembers and sends. If two nodes' lists do not overlap, only Raft's usual check applies. */
 const MAX_EPOCHS = 64
 
 export interface MarkedEpoch {
   readonly epoch: number
-  /** In the first epoch of a list: the first offset that is known to belong to it. */
+  /** First offset of the epoch. The oldest epoch in a list may really have started earlier. */
   readonly startOffset: number
-  /** Identifies the leader's process; 0 if it is unknown, because an older release wrote or passed on the entry. */
+  /** The random id of the process that led this epoch; 0 if unknown, because an older release wrote or replicated the entry. */
   readonly mark: number
 }
 
-/** The description of a log. */
+/** A summary of a node's log. Nodes exchange it to detect conflicting committed entries. */
 export interface History {
-  /** The newest epochs without gaps, in ascending order, also those that a snapshot has replaced. */
+  /** The most recent epochs of the log in ascending order, including epochs whose entries are now in a snapshot. */
   readonly epochs: readonly MarkedEpoch[]
   readonly endOffset: number
   /** Exclusive. The entries before it are known to be committed. */
   readonly committedOffset: number
-  /** At most `committedOffset`. A broker has had the entries before it, and may have acknowledged records under them. */
+  /**
+   * Brokers have received the entries before this offset, and may have acted on them, for example by accepting writes as partition leaders.
+   * At most `committedOffset`.
+   */
   readonly usedOffset: number
 }
 
-/** The part of a history that is stored beside the log. */
+/** The offsets of `History` that are stored on disk, so that they survive a restart. */
 export interface Committed extends Pick<History, 'committedOffset' | 'usedOffset'> {
-  /** Epoch of the entry before `committedOffset`. It shows whether an older release has changed the log since. */
+  /** Epoch of the entry before `committedOffset`. A mismatch at startup means that an older release has changed the log meanwhile. */
   readonly epoch: number
-  /** As in HistoryState. */
+  /** The epoch in which this node last discarded its log to copy the leader's; 0 if it never did. */
   readonly yieldedEpoch: number
 }
 
 export interface HistoryState {
-  /** The mark of this process. */
+  /** The random id of this process. As leader, it stores the id in the first entry of its epoch. */
   readonly mark: number
   readonly isBroker: boolean
   epochs: readonly MarkedEpoch[]
   /** The committed offset that was stored before this process started. */
   storedOffset: number
-  /** As in History, for the observers. */
+  /** The highest committed offset that any observer is known to have stored. Observers are brokers, which act on these entries. */
   usedOffset: number
-  /** The epoch of the leader for which this node last gave up its history; 0 if it never did. */
+  /** The epoch in which this node last discarded its log to copy the leader's; 0 if it never did. */
   yieldedEpoch: number
-  /** The result of the last comparison with a leader. */
+  /** Whether this node's history matched the leader's at the last check, and which leader and epoch that was. */
   compared: { readonly epoch: number; readonly leaderId: number; readonly isSame: boolean } | undefined
 }
 
-/** The leader's finding that a node has another history. */
+/** Tells a follower that its history of the log conflicts with the leader's. */
 export interface Split {
-  /** Both logs are equal before this offset; 0 if the place of the split is unknown. */
+  /** Both logs are equal before this offset; 0 if it is unknown where they diverge. */
   readonly commonOffset: number
-  /** True if the node must give its history up. False: that history may still win. */
+  /** True if the follower must discard its log. False if it is not decided yet which of the two logs is kept. */
   readonly mustYield: boolean
 }
 
@@ -102,7 +108,7 @@ export function historyOf(state: RaftState): History {
   return { epochs: history.epochs, endOffset: log.endOffset, committedOffset, usedOffset }
 }
 
-/** The committed entries that are on disk. */
+/** The offsets to store for the next start. The committed offset is capped at the flushed offset. */
 export function committedOf(state: RaftState): Committed {
   const { epochs, usedOffset, committedOffset: known } = historyOf(state)
   const committedOffset = Math.min(known, state.log.flushedOffset)
@@ -110,7 +116,7 @@ export function committedOf(state: RaftState): Committed {
   return { committedOffset, usedOffset, yieldedEpoch, epoch: entryAt(epochs, committedOffset - 1)?.epoch ?? 0 }
 }
 
-/** The description that this node sends to other nodes. With `acceptsOldCopy` it claims nothing that would keep it from yielding. */
+/** The log summary that this node sends to others. With `acceptsOldCopy` it reports `usedOffset` 0, so that its log can be discarded. */
 export function claimOf(state: RaftState): History {
   return { ...historyOf(state), ...(state.acceptsOldCopy && { usedOffset: 0 }) }
 }
@@ -126,7 +132,7 @@ export function epochsBefore({ history }: RaftState, endOffset: number): readonl
   return history.epochs.filter(({ startOffset }) => startOffset < endOffset)
 }
 
-/** A snapshot of an older release, or of a recovery, tells only the epoch of its last entry. */
+/** The epochs that a snapshot covers. If an older release or a quorum recovery wrote it, only the epoch of its last entry is known. */
 export function epochsOfSnapshot(
   snapshot: { readonly endOffset: number; readonly epoch: number } | undefined,
   firstChunk: Uint8Array | undefined,
@@ -136,14 +142,15 @@ export function epochsOfSnapshot(
   return stored.length > 0 ? stored : [{ epoch: snapshot.epoch, startOffset: snapshot.endOffset - 1, mark: 0 }]
 }
 
-/** True if the present leader has the history of this node, false if it has another one; undefined until they have compared. */
+/** True if this node's history matches the current leader's, false if they conflict; undefined until they have been compared. */
 export function isLeadersHistory({ history: { compared }, epoch, leaderId }: RaftState): boolean | undefined {
   return compared?.epoch === epoch && compared.leaderId === leaderId ? compared.isSame : undefined
 }
 
 /**
- * Leader only. A log that merely ends with entries that were never committed is no other history.
- * @returns `prevails`: the other log is a voter's, and that voter should lead; undefined if both have the same history
+ * Leader only. Checks whether the sender's history conflicts with the leader's. An uncommitted tail that differs is normal in Raft, and is
+ * no conflict unless two leaders have used the same epoch.
+ * @returns undefined if there is no conflict. `prevails` is true if the sender is a voter whose log wins, so that it should lead
  */
 export function splitWith(
   state: RaftState,
@@ -155,7 +162,7 @@ export function splitWith(
   if (theirs.committedOffset <= offset && !isEpochReused) return undefined
   const isOnlyTheirsUsed = theirs.usedOffset > offset && ours.usedOffset <= offset
   const voters = [...state.leader.replicas.values()].filter(replica => replica.isVoter)
-  // No voter is left that could bring the other history back.
+  // Once all voters have flushed the leader's entries beyond the split, the sender's history can no longer win an election.
   const isDecided = voters.length > 0 && voters.every(({ flushedOffset }) => flushedOffset > offset)
   return {
     commonOffset: isExact ? offset : 0,
@@ -165,11 +172,12 @@ export function splitWith(
 }
 
 /**
- * How a candidate's log stands to the entries that are known to be committed.
- * - complete: it has committed entries that this node lacks, so the end of our log does not count.
- * - incomplete: it lacks entries that this node knows to be committed.
- * - open: neither, or two histories that no broker has used. Raft's own rule decides.
- * - prevailing, rival: each has committed entries that the other lacks. This node may give up its own, or must keep them.
+ * Compares a candidate's log with this node's log by their committed entries.
+ * - complete: the candidate has all of this node's committed entries, and further ones that this node lacks.
+ * - incomplete: the candidate lacks entries that this node knows to be committed.
+ * - rival: the committed entries conflict, and brokers have acted on this node's. This node must keep its log.
+ * - prevailing: the committed entries conflict, and brokers have acted only on the candidate's. The candidate's log wins.
+ * - open: none of these. Raft's usual comparison of last epoch and end offset decides.
  */
 export function standingOf(state: RaftState, theirs: History | undefined): 'complete' | 'incomplete' | 'open' | 'prevailing' | 'rival' {
   if (theirs === undefined) return 'open'
@@ -181,15 +189,16 @@ export function standingOf(state: RaftState, theirs: History | undefined): 'comp
   return theirs.usedOffset > offset ? 'prevailing' : 'open'
 }
 
-/** Leader only: notes how much of the committed log the observers have. */
+/** Leader only. Raises `usedOffset` to the highest committed offset that an observer has flushed. */
 export function noteUse({ history, leader, highWatermark }: RaftState): void {
   for (const { isVoter, flushedOffset } of leader.replicas.values())
     if (!isVoter) history.usedOffset = Math.max(history.usedOffset, Math.min(flushedOffset, highWatermark))
 }
 
 /**
- * @returns `offset`: the first offset at which the logs are known to differ, or at which one of them ends;
- *   `isExact`: they are known to be equal before it
+ * Finds where two logs diverge.
+ * @returns `offset`: the first offset at which the logs are known to differ, or at which the shorter one ends.
+ *   `isExact`: the logs are known to be equal before `offset`. `isEpochReused`: two different leaders have used the same epoch
  */
 function compare(a: History, b: History): { readonly offset: number; readonly isExact: boolean; readonly isEpochReused: boolean } {
   const end = Math.min(a.endOffset, b.endOffset)

@@ -1,12 +1,12 @@
-// A proposal is decided in one turn of the event loop, and applied in one. With thousands of entries and little CPU time, each turn can
-// outlast the fetch timeout. So the leader announces such a change, and for a while all nodes use the longest time limits of a busy
-// machine (`delayOf` in state.ts). No lease depends on these limits, and a process that ends is still noticed at once.
+// Prevents needless elections during a large metadata change. Computing or applying thousands of entries blocks the event loop, on a slow
+// machine for longer than the fetch timeout. So the leader announces such a change, and all nodes use their longest timeouts for a while
+// (`delayOf` in state.ts). This is safe: no lease depends on these timeouts, and a process that exits is still noticed at once.
 import { awaitLeader, send } from './roles.ts'
 import type { Step } from './state.ts'
 
-/** A change is large if it has more entries. */
+/** A change with more entries than this counts as large. */
 export const LARGE_CHANGE_ENTRIES = 2000
-/** It is expected to be over after this many fetch timeouts. */
+/** Timeouts stay extended for this many fetch timeouts after a large change is announced. */
 const LARGE_CHANGE_TIMEOUTS = 15
 
 export function announceLargeChange(step: Step): void {

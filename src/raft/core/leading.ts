@@ -1,5 +1,5 @@
-// The rules for leaders. They track the progress of each replica, answer fetch requests, advance the high watermark,
-// and resign if a majority is silent. KIP-595; Raft §5.3, §5.4.2; check-quorum: thesis §6.2.
+// The leader's side of Raft. It tracks the progress of each replica, responds to fetch requests, advances the high watermark, and resigns
+// if a majority stops fetching. KIP-595; Raft §5.3, §5.4.2; check-quorum: Raft thesis §6.2.
 import { newLateness, noteLate, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
 import type { Fetch, FetchResponse, FetchSnapshot, FlushReport } from '../messages.ts'
@@ -40,9 +40,9 @@ export function becomeLeader(step: Step): void {
 }
 
 /**
- * Gives up the leadership and names the successors. This node then waits longer than any of them. Thesis §3.10, §6.2;
- * KIP-595 (EndQuorumEpoch).
- * @param firstId  the first successor. Default: the voter with the longest log, and of several one that has not lost a leadership
+ * Resigns, and sends EndQuorumEpoch with the preferred successors. This node delays its own next election, so that they go first. Raft
+ * thesis §3.10, §6.2; KIP-595.
+ * @param firstId  the first successor. Default: the voter with the highest flushed offset; in a tie, one that has not led recently
  */
 export function resign(step: Step, firstId = -1): void {
   const { state, now } = step
@@ -90,7 +90,8 @@ export function onFetch(step: Step, fetch: Fetch): void {
   noteSilence(step)
   if (replica.isVoter) noteWait(step, fetch)
   noteFetch(step, replica, fetchOffset)
-  // After a pause of this process, old requests lie in the socket. Only one that follows a later answer is new, and no repeated one.
+  // A new request proves that the replica still followed when it got the previous response. Two kinds of request prove nothing: a retry
+  // (high watermark 0), and a request that may have waited in the socket while this process was paused.
   if (highWatermark > 0 && replica.respondedAt >= state.leader.silenceCountsFrom) replica.followedAt = replica.respondedAt
   if (verdict !== 'agrees') return void send(step, from, { ...responseTo(state, fetch), ...verdict })
   noteFlushed(step, replica, fetch)
@@ -135,7 +136,14 @@ export function advanceHighWatermark(step: Step, offset: number): void {
   completeParked(step)
 }
 
-/** Only an entry of the leader's own epoch can be committed, and all entries before it with it (Raft §5.4.2, figure 8). */
+/**
+ * Advances the high watermark to the offset that a majority has flushed, but only if that includes an entry of the leader's own epoch (Raft
+ * §5.4.2, figure 8).
+ *
+ * Example: the leader of epoch 4 has offset 5 from epoch 2, and has appended offset 6. A majority that has only offset 5 commits nothing: a
+ * voter with another offset 5 from epoch 3 could still be elected, and overwrite it. Once a majority has offset 6, the high watermark moves
+ * to 7.
+ */
 export function commitFlushed(step: Step): void {
   const { state } = step
   if (state.role !== 'leader') return
@@ -148,7 +156,7 @@ export function commitFlushed(step: Step): void {
 export function onLeaderTick(step: Step): void {
   const { state, now } = step
   if (now >= silenceEndsAt(state)) return void resign(step)
-  // Requests that are due soon are answered too. Then all replicas ask at the same time, and an idle leader wakes up less often.
+  // Also complete the fetches that expire soon. The replicas then fetch in step, and an idle leader wakes up less often.
   if (now >= nextParkedUntil(state)) completeParked(step, holdMs(state) / 2)
   for (const replica of state.leader.replicas.values())
     if (!replica.isVoter && replica.lastFetchAt <= now - OBSERVER_FORGOTTEN_MS) state.leader.replicas.delete(replicaKey(replica))
@@ -159,14 +167,14 @@ export function onLeaderTick(step: Step): void {
     if (silentSince(replica) <= now - every) send(step, replica.nodeId, { type: 'beginQuorumEpoch' })
 }
 
-/** Time at which the leader tells silent voters again that it leads; Infinity while all voters wait for its answers. */
+/** Time at which BeginQuorumEpoch is resent to voters that do not fetch; Infinity while every voter has a parked fetch. */
 export function announcementDueAt(state: RaftState): number {
   let first = Number.POSITIVE_INFINITY
   for (const replica of state.leader.replicas.values()) first = Math.min(first, silentSince(replica))
   return Math.max(state.leader.announceAt, first + announceEveryMs(state))
 }
 
-/** Time since which a voter could have fetched and has not; Infinity for one that waits for our answer, and for observers. */
+/** Time since which the leader has been waiting for this voter's next fetch; Infinity if its fetch is parked, and for observers. */
 function silentSince({ isVoter, parked, lastFetchAt, respondedAt }: ReplicaProgress): number {
   return isVoter && parked === undefined ? Math.max(lastFetchAt, respondedAt) : Number.POSITIVE_INFINITY
 }
@@ -177,8 +185,9 @@ function holdMs({ fetchTimeoutMs }: RaftState): number {
 }
 
 /**
- * Time at which the leader must resign if the silent voters stay silent. A voter whose round trips are long again and again gets the
- * longest limit: a link that loses packets stalls for ten times its usual delay now and then, and no lease depends on this time.
+ * The check-quorum deadline: the leader resigns at this time unless a majority fetches again. A voter whose round trips are often slow gets
+ * the maximum timeout, because a lossy link sometimes stalls for ten times its usual delay. That is safe, because no lease depends on this
+ * deadline.
  */
 export function silenceEndsAt(state: RaftState): number {
   const ownDelayMs = delayOf(state)
@@ -202,8 +211,8 @@ export function isMajoritySilent(state: RaftState, now: number): boolean {
 }
 
 /**
- * True if this leader has heard no node at all again and again, although its own process ran. No distance explains that, because a
- * follower repeats its request after half of the fetch timeout.
+ * True if this leader's network seems to drop out repeatedly: several times, no fetch request arrived from any node for most of a fetch
+ * timeout. Latency alone cannot cause such gaps, because followers retry after half the fetch timeout.
  */
 export function isOftenCutOff(state: RaftState, now: number): boolean {
   return (
@@ -218,7 +227,7 @@ function noteSilence({ state, now }: Step): void {
   noteLate(state.leader.silences, { lateMs: now - heardAt, limitMs: state.fetchTimeoutMs }, now)
 }
 
-/** Answers one fetch request of each replica without a wait. Its next request shows that it still follows. Thesis §6.4. */
+/** Checks that this node is still the leader: completes all parked fetches, so that followers fetch again at once. Raft thesis §6.4. */
 export function probe(step: Step): void {
   if (step.state.role !== 'leader' || isOnlyVoter(step.state)) return
   step.state.leader.probedAt = step.now
@@ -229,7 +238,7 @@ function longestSilenceMs({ fetchTimeoutMs }: RaftState): number {
   return 1.5 * fetchTimeoutMs
 }
 
-/** The latest time that enough voters reach to be a majority together with the leader. */
+/** The latest time T for which a majority of the voters has `timeOf(voter) >= T`. The leader counts too, if it is a voter. */
 function timeOfMajority(state: RaftState, timeOf: (voter: ReplicaProgress) => number): number {
   const needed = majorityOf(state.voters) - (isCounted(state) ? 1 : 0)
   if (needed === 0) return Number.POSITIVE_INFINITY
@@ -244,7 +253,7 @@ export function nextParkedUntil({ leader }: RaftState): number {
   return next
 }
 
-/** This node no longer leads. Replicas that wait for its answer must look for the leader elsewhere. */
+/** Refuses all parked fetches because this node is no longer the leader. The replicas then look for the new leader. */
 export function refuseParked(step: Step): void {
   for (const replica of step.state.leader.replicas.values()) {
     if (replica.parked !== undefined) refuse(step, replica.nodeId)
@@ -256,7 +265,7 @@ function refuse(step: Step, to: number): void {
   send(step, to, { type: 'fetchRefused', leaderId: step.state.leaderId })
 }
 
-/** Answers the fetch requests for which something has changed, or whose time is over or will be within `soonMs`. */
+/** Responds to each parked fetch that has new entries or a new high watermark, or that expires within `soonMs`. */
 function completeParked(step: Step, soonMs = 0): void {
   const { state, now } = step
   for (const replica of state.leader.replicas.values()) {
@@ -269,7 +278,7 @@ function completeParked(step: Step, soonMs = 0): void {
   }
 }
 
-/** Sends the entries after the end of the replica's log, which agrees with ours. */
+/** Sends the entries from the fetch offset on. The caller has checked that the replica's log does not diverge. */
 function respond(step: Step, to: number, position: FetchPosition): void {
   const { state, effects } = step
   const body = responseTo(state, position)
@@ -287,7 +296,7 @@ function responseTo(state: RaftState, { fetchOffset, lastEpoch }: FetchPosition)
   return { ...body, ...(acknowledged.length > 0 && { acknowledged }), ...(usedOffset > 0 && { usedOffset }) }
 }
 
-/** Compares our log with one that ends at this offset and epoch. KIP-595, KIP-630. */
+/** Checks a fetch position against the leader's log: it matches, it diverges, or the replica needs a snapshot. KIP-595, KIP-630. */
 function compare(
   { log, snapshot }: RaftState,
   { fetchOffset, lastEpoch }: FetchPosition,
@@ -307,8 +316,8 @@ function senderOf(state: RaftState, { from, directoryId }: { readonly from: numb
 }
 
 /**
- * As in Kafka: a replica has caught up now if it has our whole log,
- * or as of its last fetch if it has reached the end that our log had then.
+ * Updates the replica's progress. As in Kafka, a replica that fetches at the log end offset is caught up now. A replica that has reached
+ * the log end offset from the time of its previous fetch was caught up at that time.
  */
 function noteFetch({ state, now }: Step, replica: ReplicaProgress, fetchOffset: number): void {
   if (fetchOffset >= state.log.endOffset) replica.lastCaughtUpAt = now
@@ -319,7 +328,7 @@ function noteFetch({ state, now }: Step, replica: ReplicaProgress, fetchOffset: 
   replica.endOffsetAtLastFetch = state.log.endOffset
 }
 
-/** During this epoch, the follower does not truncate entries that agree with our log. So an older report stays valid. */
+/** The flushed offset only grows: within an epoch, a follower never truncates entries that match the leader's log. */
 function noteFlushed(step: Step, replica: ReplicaProgress, o: { readonly fetchOffset: number; readonly flushedOffset: number }): void {
   const flushedOffset = Math.min(o.flushedOffset, o.fetchOffset)
   if (flushedOffset <= replica.flushedOffset) return

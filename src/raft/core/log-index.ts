@@ -8,7 +8,7 @@ export interface EpochStart {
 
 export interface EpochEnd {
   readonly epoch: number
-  /** Exclusive. */
+  /** The offset after the last entry of the epoch. */
   readonly endOffset: number
 }
 
@@ -20,7 +20,7 @@ export interface LogIndex {
   endOffset: number
   /** Exclusive, at most `endOffset`. All entries before it are on disk. */
   flushedOffset: number
-  /** Number of truncations and installed snapshots so far. */
+  /** Counts truncations and installed snapshots. A read or flush that started under an older generation is ignored. */
   generation: number
   /** Where each epoch starts among the entries from `startOffset` on, in ascending order. */
   epochs: EpochStart[]
@@ -30,7 +30,7 @@ export function lastEpochOf(log: LogIndex): number {
   return log.epochs.at(-1)?.epoch ?? log.startEpoch
 }
 
-/** Epoch of the entry at this offset, or of the last entry before the log. */
+/** Epoch of the entry at `offset`. The offset may also be `startOffset - 1`. */
 export function epochAt(log: LogIndex, offset: number): number {
   assert(offset >= log.startOffset - 1 && offset < log.endOffset, `entry ${offset} of a log of ${log.startOffset} to ${log.endOffset}`)
   for (let i = log.epochs.length - 1; i >= 0; i--) if (log.epochs[i]!.startOffset <= offset) return log.epochs[i]!.epoch
@@ -63,7 +63,7 @@ export function truncateTo(log: LogIndex, endOffset: number): void {
   log.generation++
 }
 
-/** The entries before this offset are now in a snapshot. */
+/** Advances the log start offset, because a snapshot now covers the entries before it. */
 export function moveStart(log: LogIndex, startOffset: number, startEpoch: number): void {
   assert(startOffset <= log.endOffset, `a log that ends at ${log.endOffset} begins at ${startOffset}`)
   if (startOffset <= log.startOffset) return
@@ -77,7 +77,7 @@ export function moveStart(log: LogIndex, startOffset: number, startEpoch: number
   log.flushedOffset = Math.max(log.flushedOffset, startOffset)
 }
 
-/** Empties the log, which continues after a snapshot. Nothing of it is on disk yet. */
+/** Empties the log, and restarts it at the end offset of a snapshot. The snapshot is not on disk yet, so nothing counts as flushed. */
 export function restartAt(log: LogIndex, offset: number, epoch: number): void {
   log.startOffset = log.endOffset = offset
   log.startEpoch = epoch

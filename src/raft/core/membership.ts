@@ -1,16 +1,13 @@
-// Changes the set of voters while the quorum works. Only one voter changes at a time,
-// so any majority of the old set and any majority of the new one have a node in common (thesis §4.1). KIP-853. The rules:
-// - A new set is in force on each node as soon as it is in that node's log.
-//   If it is truncated, the previous set is in force again (voter-sets.ts).
-// - The next change must wait until this one is committed, and until the leader has committed an entry of its own epoch.
-//   Otherwise a change that an earlier leader left uncommitted could come back with a majority that has no node in common with ours.
-// - A node must have caught up before it is added, so that the majority does not wait for it.
-// - A leader is not removed: it must resign first. In Kafka and the thesis (§4.2.2), it leads until the change is committed.
-// - A removed voter may still be elected until its removal is committed, because it may have the newest log.
-//   Then it counts for no majority, and leads only until the removal is committed.
-//
-// Differences from Kafka: the rules about leaders, and one more. A change is refused if no majority of the new set is reachable.
-// Kafka appends it and cannot commit anything afterwards.
+// Adds and removes voters while the quorum runs (KIP-853). Only one voter changes at a time, so every majority of the old set overlaps
+// every majority of the new set (Raft thesis §4.1). The rules:
+// - A node uses a new voter set as soon as the set is in its log. If that entry is truncated, the previous set applies (voter-sets.ts).
+// - A change waits until the previous change is committed, and until the leader has committed an entry of its own epoch. Otherwise an
+//   earlier leader's uncommitted change could return, and the two sets could have majorities that do not overlap.
+// - A node must catch up before it is added, so that commits do not wait for it.
+// - The leader must resign before it is removed. In Kafka and the thesis (§4.2.2), it leads until its removal is committed.
+// - A removed voter can be elected until its removal is committed, because it may have the newest log. It does not count towards a
+//   majority, and resigns when the removal is committed.
+// - A change is refused if no majority of the new set is reachable. Kafka appends such a change, and can then commit nothing.
 
 import type { Voter } from '../types.ts'
 import { encodeVoters } from '../voter-entry.ts'
@@ -25,14 +22,14 @@ export interface VoterChange {
 }
 
 export type ChangeRefusal =
-  /** This node does not lead, or has led for too short a time to decide. */
+  /** This node is not the leader, or was elected too recently to check the change. */
   | { readonly why: 'notLeading' }
   /** The previous change is not committed yet. */
   | { readonly why: 'underWay' }
   /** There is already a voter with this node id. `directoryId` is its directory. */
   | { readonly why: 'alreadyVotes'; readonly directoryId: string }
   | { readonly why: 'unknownVoter' }
-  /** No node with this directory fetches the log. `directoryId` is the directory of the node that fetches with this id, if any. */
+  /** No observer with this node id and directory is fetching. If the node fetches with another directory, `directoryId` names it. */
   | { readonly why: 'noObserver'; readonly directoryId: string | undefined }
   | { readonly why: 'behind'; readonly entries: number }
   | { readonly why: 'lastVoter' }
@@ -49,7 +46,7 @@ export function refusalOf(state: RaftState, change: VoterChange, now: number): C
   const refusal = type === 'add' ? whyNotAdded(state, voter, now) : whyNotRemoved(state, voter)
   if (refusal !== undefined) return refusal
   const noMajority = whyNoMajority(state, votersAfter(state, change), now)
-  // A new leader has not heard from all nodes yet.
+  // A new leader may not have heard from all running voters yet, so it does not report them as unreachable.
   if (noMajority !== undefined) return isRecent(state, state.leader.silenceCountsFrom, now) ? { why: 'notLeading' } : noMajority
   return isSameVoter(voter, state) ? { why: 'leads' } : undefined
 }
@@ -94,7 +91,7 @@ function hasCommittedInEpoch({ highWatermark, log, epoch }: RaftState): boolean 
   return highWatermark > 0 && epochAt(log, highWatermark - 1) === epoch
 }
 
-/** True if `at` is within the time after which a leader without a majority resigns. */
+/** True if `at` is no older than the check-quorum timeout of 1.5 fetch timeouts. */
 function isRecent({ fetchTimeoutMs }: RaftState, at: number, now: number): boolean {
   return at > now - 1.5 * fetchTimeoutMs
 }

@@ -1,19 +1,19 @@
-// When elections are held, and which voter goes first. These rules only move timers and refuse pre-votes. A bug here can delay an election,
-// but cannot elect two leaders or lose an entry: the safety rules are in election.ts.
+// The timing of elections: when they start, and which voter tries first. These rules only move timers and refuse pre-votes. A bug here can
+// delay an election, but cannot elect two leaders or lose an entry: the safety rules are in election.ts.
 //
-// They let slow disks elect, however short the election timeout is:
-// - A node whose vote is on its way to the disk, or whose disk has stalled, neither starts nor supports another election.
-// - After that write, it allows for the time that the other voters need for theirs.
-// - A candidate supports no other election while it can still win its own.
-// - Nor does a voter while its late vote is on its way to the candidate.
+// The rules let an election succeed even if saving a vote takes longer than the election timeout:
+// - A node that is still saving its vote, or whose disk has stalled, neither starts an election nor grants a pre-vote.
+// - After saving its vote, a node extends its election timeout, so that the other voters can save theirs.
+// - A candidate grants no pre-vote while it can still win.
+// - A voter grants no pre-vote while its delayed vote is on its way to the candidate.
 import { majorityOf } from '../voters.ts'
 import { electionWait, loseLeader } from './roles.ts'
 import { isDiskStalled } from './stalls.ts'
 import { type Step, voteIsSaved } from './state.ts'
 
-/** Wait in milliseconds after a round that was refused or split, if the leader is known to be gone. */
+/** Range of the random back-off after a lost election round, if the leader is known to be gone. */
 const RETRY_MS = { least: 20, most: 60 }
-/** Another voter may need this many times as long for its vote as this node did: its disk may have to finish other writes first. */
+/** Other voters get `times` as long to save their votes as this node needed, up to `mostMs`. Their disks may have other writes queued. */
 const SLOWER_VOTE = { times: 1.5, mostMs: 10_000 }
 
 /** True if a new vote would wait behind another write. */
@@ -21,7 +21,7 @@ export function waitsForDisk({ state, now }: Step): boolean {
   return !voteIsSaved(state) || isDiskStalled(state, now)
 }
 
-/** True if this node supports no election for now. */
+/** True if this node refuses all pre-votes for now: its disk is busy, or the election in which it has voted is still open. */
 export function waitsForVotes(step: Step): boolean {
   return waitsForDisk(step) || awaitsResult(step)
 }
@@ -38,7 +38,7 @@ export function prefersAnother(step: Step, candidateId: number): boolean {
   return canWin || prefersOthers(step, candidateId)
 }
 
-/** This node's vote is on disk. The other voters may need as long for theirs. */
+/** Called when this node's vote is on disk. Extends the election timers, because the other voters' disks may be just as slow. */
 export function allowForOtherDisks({ state, now }: Step): void {
   const othersMs = Math.min(SLOWER_VOTE.times * (now - state.disk.savingSince), SLOWER_VOTE.mostMs)
   const waitMs = othersMs + (state.votedFor === -1 ? 0 : state.electionTimeoutMs)
@@ -55,9 +55,9 @@ export function notePreVoteResponse({ state, now }: Step, { from, isVoting }: { 
 }
 
 /**
- * If messages take longer than the voters' turns, two voters ask for pre-votes at the same time. Both would get them, and then split the
- * vote. So the one with the higher id ends its round. It does so again only if the other one answers, because a voter that
- * hears nobody asks all the time, and cannot win.
+ * Avoids a split vote. If two voters request pre-votes at the same time, both could get them and become candidates. So the voter with the
+ * higher id abandons its round. It does that again for the same rival only after the rival has responded to it. Otherwise a rival that can
+ * send but not receive would block all elections.
  */
 export function endRoundForLowerId(step: Step, to: number): void {
   const { state, now } = step
@@ -67,14 +67,14 @@ export function endRoundForLowerId(step: Step, to: number): void {
   state.election.dueAt = now + electionWait(step)
 }
 
-/** This node has refused a candidate, but an election is needed. So it starts one at once, unless it has given way. */
+/** Called after refusing a pre-vote. If the leader is gone, this node starts its own round now, unless it has deferred to a rival. */
 export function startOwnRoundNow({ state, now }: Step): void {
   const { role, preferences, election } = state
   if (role === 'unattached' && preferences.isLeaderGone && preferences.endedRoundFor.size === 0)
     election.dueAt = Math.min(election.dueAt, now)
 }
 
-/** Plans the next round: soon if the leader is known to be gone, else after an election timeout. */
+/** If this round is lost, schedules the next one: soon if the leader is known to be gone, otherwise after an election timeout. */
 export function backOffWhenLost(step: Step): void {
   const { state, now, random } = step
   if (!isRoundLost(step)) return
@@ -83,25 +83,29 @@ export function backOffWhenLost(step: Step): void {
   state.election.resendAt = Number.POSITIVE_INFINITY
 }
 
-/** True if too many voters have refused or are gone. */
+/** True if this round cannot reach a majority, because too many voters have refused or are down. */
 function isRoundLost({ state, now }: Step): boolean {
   const { voters, gone } = state
   const { granted, refused } = state.election
-  // Voters that are gone count only at the beginning of an election, or rounds would follow closely during a whole outage.
+  // Voters that are down count as refusals only early in an election. Otherwise this node would retry rapidly throughout an outage.
   const isGone = (nodeId: number) => gone.has(nodeId) && now < state.preferences.prefersOthersUntil
   const possible = voters.filter(({ nodeId }) => granted.has(nodeId) || !(refused.has(nodeId) || isGone(nodeId)))
   return possible.length < majorityOf(voters)
 }
 
-/** The other voters have lost patience during a slow write, and their pre-votes would overthrow the leader that this vote elects. */
+/**
+ * True just after this node has voted for another node. If saving the vote was slow, other voters have timed out and request pre-votes.
+ * Granting those would depose the leader that this vote is about to elect.
+ */
 function awaitsResult({ state, now }: Step): boolean {
   const { votedFor } = state
   return now < state.preferences.awaitsResultUntil && votedFor !== -1 && votedFor !== state.nodeId && !state.gone.has(votedFor)
 }
 
 /**
- * A node that fails again and again would win every election, because a former leader has the longest log. So the other voters have one
- * fetch timeout to elect one of themselves, unless they are known to be too few. They have longer while one of them writes its vote.
+ * True if the candidate should be refused because it was the leader recently. A former leader has the longest log, so a node that keeps
+ * failing would win every election. The other voters therefore get a head start of one fetch timeout, or more while one of them saves its
+ * vote. There is no head start if too few of them are running to form a majority.
  */
 function prefersOthers({ state, now }: Step, candidateId: number): boolean {
   const { voters, gone } = state

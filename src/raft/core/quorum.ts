@@ -1,18 +1,18 @@
-// The metadata log as the code above the quorum sees it: an ordered list of committed entries, an epoch, and a leader.
-// ../driver.ts implements this interface for one voter and for many, so controller and broker need not know which it is.
+// The interface through which the controller and the broker use the metadata log: committed entries in order, an epoch, and a leader.
+// ../driver.ts implements it for any number of voters.
 //
-// Offsets count entries from 0, and every end offset is exclusive. An entry with an empty payload belongs to the
-// quorum itself (the first entry of a new leader): it takes an offset but has no contents. Epochs are never reused.
-// They increase at every election and at every restart of a leader, and are on disk before anything depends on them.
+// Offsets count entries from 0, and every end offset is exclusive. An entry with an empty payload is a control entry of Raft, such as the
+// first entry of a new leader. Epochs are never reused. They increase at every election and at every restart of a leader, and are on disk
+// before anything depends on them.
 
-/** Largest size of one proposal, because it is written, sent and read as a whole. */
+/** Maximum size of one proposal. It is limited because a proposal is written, sent and read as one piece. */
 export const MAX_PROPOSAL_BYTES = 16 * 1024 * 1024
 
 export interface CommittedEntry {
   readonly offset: number
   /** Epoch of the leader that appended it. */
   readonly epoch: number
-  /** Empty for an entry of the quorum itself. The receiver may keep the Buffer. */
+  /** Empty for a control entry of Raft. The receiver may keep the Buffer. */
   readonly payload: Buffer
 }
 
@@ -28,22 +28,19 @@ export interface Leadership {
   readonly epoch: number
   /** Node id of the leader; -1 if none is known. */
   readonly leaderId: number
-  /** True if this node may propose entries, only in `epoch`. */
+  /** True if this node is the leader of `epoch`, and so may propose entries. */
   readonly isLeader: boolean
 }
 
-/** The calls come from events, never from within a call to the quorum. Committed entries are delivered before a change of the leader. */
+/** Callbacks of the quorum. They never run inside a call such as `propose`. Committed entries are delivered before a leader change. */
 export interface QuorumListener {
   /** Replaces everything that was applied before. Called at the start, and when this node is too far behind to receive the entries. */
   snapshotLoaded(snapshot: QuorumSnapshot): void
-  /**
-   * Delivers entries in offset order, without gaps. All entries of one `propose` come in the same call,
-   * which may also contain those of others.
-   */
+  /** Delivers committed entries in offset order, without gaps. One call may contain several proposals, but never part of one. */
   committed(entries: readonly CommittedEntry[]): void
   /**
-   * A new leader is informed here before it may propose. It has applied all committed entries only when `committed` delivers the first
-   * entry of its own epoch. Entries that were proposed in an older epoch and not committed may be lost.
+   * Called when the epoch or the leader changes. A new leader gets this call before it may propose, but its state is up to date only once
+   * `committed` has delivered the first entry of its epoch. Uncommitted proposals of older epochs may be lost.
    */
   leaderChanged(leadership: Leadership): void
   /**
@@ -61,7 +58,7 @@ export interface Quorum extends Leadership {
   readonly logEndOffset: number
   /**
    * Delivers everything that is known to be committed (snapshot, entries), then takes part in the quorum.
-   * Settles when the local log was delivered. Must be called once.
+   * Resolves when the local log was delivered. Must be called once.
    */
   start(listener: QuorumListener): Promise<void>
   /**
@@ -71,7 +68,7 @@ export interface Quorum extends Leadership {
    * @throws KafkaError NOT_CONTROLLER if this node does not lead
    */
   propose(payloads: readonly Uint8Array[]): number
-  /** Waits for the writes under way. Nothing is delivered afterwards. */
+  /** Waits for the writes in flight. Nothing is delivered afterwards. */
   close(): Promise<void>
 }
 

@@ -4,11 +4,11 @@
 //
 // Differences from Kafka:
 // - The end of a leader's process is noticed by its closed connection, and the voters then start elections one after another.
-// - Of two voters that ask each other for pre-votes, one gives way. A former leader lets the others go first.
-// - Only steps that depend on a write to the disk wait for it, and no election times out meanwhile.
-// - A leader resigns if the other voters wait for it (stalls.ts).
-// - Time in which this process did not run counts against no other node. After a pause, it restarts its timers.
-// - Time limits grow while ticks and messages come late (src/env/lateness.ts).
+// - Of two voters that request pre-votes at once, one abandons its round. A former leader lets the others go first.
+// - Disk writes do not block the node, and an election does not time out while a vote is being saved.
+// - A leader resigns if its disk or its links hold up the other voters (stalls.ts).
+// - After a pause of its own process, a node restarts its timers instead of timing out its peers.
+// - Timeouts grow while ticks and messages come late (src/env/lateness.ts).
 import type { Random } from '../../env/env.ts'
 import { noteLate } from '../../env/lateness.ts'
 import { assert, unreachable } from '../../util/assert.ts'
@@ -70,13 +70,13 @@ import type { RaftState, Step } from './state.ts'
 export { createRaft, type RaftState } from './state.ts'
 
 /**
- * A node ticks at least this often, as a share of the fetch timeout, to notice that its process was paused. In a quiet cluster each node
- * receives a message before that, because a leader holds fetch requests for a third of the fetch timeout.
+ * The longest interval between two steps, as a fraction of the fetch timeout. Regular steps let a node notice that its process was paused.
+ * An idle cluster needs no extra ticks for that, because parked fetches return after a third of the fetch timeout.
  */
 const PULSE = 0.4
-/** A longer time without a step is a pause of the process. A shorter one cannot let the fetch timeout of a live leader pass. */
+/** A gap between two steps above this fraction of the fetch timeout is a process pause. Shorter gaps cannot time out a live leader. */
 const PAUSE = 0.6
-/** A step that is late by this share of the fetch timeout shows that the process is short of CPU time. */
+/** A step that is late by this fraction of the fetch timeout shows that the process is short of CPU time. */
 const BUSY = 0.05
 
 export function step(state: RaftState, event: RaftEvent, now: number, random: Random): readonly RaftEffect[] {
@@ -87,7 +87,7 @@ export function step(state: RaftState, event: RaftEvent, now: number, random: Ra
   if (wasPaused) restartTimers(at)
   handle(at, event)
   if (state.role === 'leader') resignIfStalled(at)
-  // A leader whose own removal was in its log leads only until the removal is committed.
+  // A leader that was removed from the voters resigns once the removal is committed.
   if (state.role === 'leader' && !state.isVoter) resign(at)
   if (state.role !== 'leader') refuseParked(at)
   if (now >= state.follower.nextRequestAt) sendFetch(at)
@@ -171,8 +171,8 @@ function handle(at: Step, event: RaftEvent): void {
 }
 
 /**
- * A quorum of one elects itself. Other voters start elections one after another, which also finds an existing leader.
- * Observers look for the leader.
+ * A single voter elects itself. With several voters, each starts a pre-vote after a delay that depends on its id; the responses also reveal
+ * an existing leader. An observer starts to look for the leader.
  */
 function start(at: Step): void {
   const { state } = at
@@ -180,7 +180,7 @@ function start(at: Step): void {
   if (!state.isVoter) return void (state.follower.nextRequestAt = at.now)
   const place = peersOf(state).filter(({ nodeId }) => nodeId < state.nodeId).length
   leaderIsGone(at, place)
-  // No other voter has this place, so nothing speaks for a random wait.
+  // The voter with the lowest id starts at once. It needs no jitter, because all others wait.
   if (place === 0) state.election.dueAt = at.now
 }
 
@@ -191,10 +191,10 @@ function receive(at: Step, message: RaftMessage): void {
   state.gone.delete(from)
   const isFromVoter = isVoter(state.voters, { nodeId: from, directoryId })
   state.publicEpoch = Math.max(state.publicEpoch, epoch)
-  // This applies to every sender, even if it is not a voter in our log: no epoch begins unless a majority wants it.
+  // Adopt a higher epoch from any sender, even an unknown voter. Pre-votes keep a single node from raising the epoch on its own.
   if (epoch > state.epoch) enterEpoch(at, epoch)
-  // Another data directory uses the leader's node id. It may belong to the leader itself, if we do not know yet that it was added.
-  // Then the message is one that only a leader sends.
+  // The sender has the leader's node id but an unknown directory, so the leader has restarted on a new disk. The exception is a message
+  // that only a leader sends: then the leader is a new voter that is not in this node's log yet.
   if (!isFromVoter && from === state.leaderId && !isSentByLeader(message)) leaderIsGone(at)
   switch (message.type) {
     case 'preVote':
@@ -207,7 +207,7 @@ function receive(at: Step, message: RaftMessage): void {
       return void onFetchSnapshot(at, message)
     case 'preVoteAnswer':
     case 'voteAnswer':
-      // A blank node with a voter's id will not vote, and no other node with that id will. So its refusal counts.
+      // Ignore responses from non-voters, except a refusal from a voter's node id with a new disk: that voter's vote will never come.
       if (!isFromVoter && (message.granted || !state.voters.some(({ nodeId }) => nodeId === from))) return
       return void (message.type === 'voteAnswer' ? onVoteResponse(at, message) : onPreVoteResponse(at, message))
     default:
@@ -233,18 +233,20 @@ function isSentByLeader(message: RaftMessage): boolean {
 
 type Other = Exclude<RaftMessage, { readonly type: 'preVote' | 'vote' | 'fetch' | 'fetchSnapshot' | 'preVoteAnswer' | 'voteAnswer' }>
 
-/** Accepts the messages of a leader even if it is a voter that this node does not know yet, because only a leader sends them. */
+/** Handles the remaining message types. A leader's messages are accepted even if it is not in this node's voter set yet. */
 function receiveOther(at: Step, message: Other): void {
   const { state } = at
   switch (message.type) {
     case 'beginQuorumEpoch':
-      // This candidate cannot follow that leader any more, but its broker must reach the controller, however long the disk takes.
+      // This candidate is still saving its vote, and the previous leader is alive. Remember that leader, so that the local broker can reach
+      // the controller however long the disk takes.
       if (message.epoch < state.epoch && message.epoch === state.publicEpoch) state.election.lingeringLeaderId = message.from
       if (message.epoch !== state.epoch) return
       if (message.hasLargeChange === true) expectLargeChange(at)
-      // A voter with an old copy of its directory has voted twice in this epoch. The next epoch ends both leaderships.
+      // Two leaders in one epoch: a voter that was restored from a backup has voted twice. A new epoch deposes both.
       if (state.leaderId !== -1 && state.leaderId !== message.from) enterEpoch(at, state.epoch + 1)
-      // A leader that can send but not receive would end every round of pre-votes. So a lost leader must answer a request.
+      // This node has already given up on this leader, so it follows again only after a fetch succeeds. Otherwise a leader that can send
+      // but not receive would interrupt every election.
       else if (state.leaderId === -1 && state.follower.lastLeaderId === message.from) fetchFromNamedLeader(at, message.from)
       else becomeFollower(at, message.from)
       return
@@ -293,7 +295,7 @@ function lost(at: Step, { nodeId, why }: { readonly nodeId: number; readonly why
   const { state } = at
   if (why === 'refused') state.gone.add(nodeId)
   if (state.follower.namedLeaderId === nodeId) state.follower.namedLeaderId = -1
-  // Its next process does not know that it has just followed us, and may elect another leader at once.
+  // The peer no longer confirms this leadership: after a restart it may vote for another leader at once.
   for (const replica of state.leader.replicas.values()) if (replica.nodeId === nodeId) replica.followedAt = Number.NEGATIVE_INFINITY
   const isLeader = state.leaderId === nodeId && state.role !== 'leader'
   const wasLeader =
@@ -302,7 +304,7 @@ function lost(at: Step, { nodeId, why }: { readonly nodeId: number; readonly why
   if (isLeader || wasChosen || (wasLeader && state.isVoter)) leaderIsGone(at)
 }
 
-/** There is a new connection to this node. Messages on the old one may be lost. */
+/** A new connection to `nodeId` is open. Resends the last message, which may have been lost with the old connection. */
 function connected(at: Step, nodeId: number): void {
   const { state, now } = at
   state.gone.delete(nodeId)
@@ -319,18 +321,18 @@ function resignIfStalled(at: Step): void {
   resign(at)
 }
 
-/** If this step is late, the process could neither repeat a request nor read a response meanwhile. */
+/** Extends the timeouts if this step runs late. The process could not send or receive meanwhile, which is not the fault of its peers. */
 function allowForOwnDelay({ state, now }: Step): void {
   const lateMs = now - nextDeadline(state)
   noteLate(state.lateness, { lateMs, limitMs: state.fetchTimeoutMs }, now)
   if (!(lateMs > 0)) return
   const sinceLastStepMs = now - state.lastStepAt
-  // A deadline that has passed stays so, or a process that is always late would never find its leader silent.
+  // Do not extend a deadline that had already expired. Otherwise a process that is always late would never time out its leader.
   if (now - lateMs < state.follower.fetchDeadline) state.follower.fetchDeadline += Math.min(lateMs, sinceLastStepMs)
   if (state.leader.watched !== undefined && lateMs > BUSY * state.fetchTimeoutMs) state.leader.watched.pausedMs += sinceLastStepMs
 }
 
-/** This process was paused. So the fact that it heard nothing does not mean that the other nodes were silent. */
+/** Restarts all timeouts after a pause of this process. It could not receive messages, so the other nodes may well be alive. */
 function restartTimers(at: Step): void {
   const { state, now } = at
   if (state.leaderId !== -1 && state.role !== 'leader') {

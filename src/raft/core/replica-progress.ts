@@ -1,10 +1,10 @@
-// The leader's data about the other nodes, by node id and directory.
+// The leader's view of the replication progress of the other nodes, by node id and directory.
 
 import { newLateness } from '../../env/lateness.ts'
 import type { ReplicaProgress } from '../types.ts'
 import type { RaftState } from './state.ts'
 
-/** The progress of this node. An unknown one is added as an observer. */
+/** Returns the progress of the given node. An unknown node is added as an observer. */
 export function progressOf(state: RaftState, o: { readonly nodeId: number; readonly directoryId: string }): ReplicaProgress {
   const key = replicaKey(o)
   const known = state.leader.replicas.get(key)

@@ -8,10 +8,10 @@ import { lastEpochOf } from './log-index.ts'
 import { delayOf, type RaftState, type Step } from './state.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
-/** Voters that notice the loss of their leader start elections with this distance, so that the first can win before the second starts. */
+/** After losing the leader, voters start their elections this far apart, so that the first can win before the second starts. */
 const STAGGER_MS = 50
 const STAGGER_JITTER_MS = 10
-/** After lost elections, the wait for the result of the next one grows to at most this many times its usual length. */
+/** After failed elections, the election timeout grows by at most this factor. */
 const MAX_BACK_OFF = 8
 
 export type Body<T extends RaftMessage> = T extends unknown ? Omit<T, 'from' | 'directoryId' | 'to' | 'epoch'> : never
@@ -27,14 +27,14 @@ export function electionWait({ state, random }: Step): number {
 }
 
 /**
- * The time that a candidate and its voters wait for the result. It doubles with each election that was lost. Rounds of pre-votes do not
- * back off: they disturb no other round, and a majority that returns after a long time should elect at once.
+ * How long a candidate and its voters wait for the result of an election. It doubles with each failed election. Pre-vote rounds do not back
+ * off: they disrupt nothing, and a leader should be elected quickly when a long outage ends.
  */
 export function resultWait(step: Step): number {
   return electionWait(step) * Math.min(2 ** Math.max(0, step.state.preferences.epochsWithoutLeader - 1), MAX_BACK_OFF)
 }
 
-/** The epoch has a leader: this node or another one. */
+/** Resets the election state, because this epoch now has a leader. */
 export function endElections(state: RaftState): void {
   const { voters, leaderId } = state
   const { formerLeaderIds } = state.preferences
@@ -45,7 +45,7 @@ export function endElections(state: RaftState): void {
   state.election.votes.clear()
 }
 
-/** From now on, the leader has the whole fetch timeout for its next answer. */
+/** Restarts the fetch timeout. */
 export function awaitLeader({ state, now }: Step): void {
   state.follower.fetchDeadline = now + stretched(state.fetchTimeoutMs, { delayMs: delayOf(state) })
 }
@@ -53,7 +53,7 @@ export function awaitLeader({ state, now }: Step): void {
 export function emitLeaderChange({ state, effects }: Step): void {
   const { epoch, announced } = state
   const knownId = state.publicEpoch < epoch ? state.election.lingeringLeaderId : state.leaderId
-  // A controller with another history would answer this node's requests by metadata that the node does not have.
+  // Report no leader if its log conflicts with this node's. The broker must not talk to a controller that has different metadata.
   const leaderId = isLeadersHistory(state) === false ? -1 : knownId
   const isLeader = state.role === 'leader'
   if (announced.epoch === epoch && announced.leaderId === leaderId && announced.isLeader === isLeader) return
@@ -61,9 +61,7 @@ export function emitLeaderChange({ state, effects }: Step): void {
   effects.push({ type: 'leaderChanged', epoch, leaderId, isLeader })
 }
 
-/**
- * Enters a higher epoch, without a leader and with `votedFor` as the only vote. If this node was about to start an election, it stays due.
- */
+/** Moves to a higher epoch whose leader is not known yet, and saves `votedFor` as its vote. A running election timer is kept. */
 export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
   const { state, now } = step
   assert(epoch > state.epoch, `epoch ${epoch} after ${state.epoch}`)
@@ -103,7 +101,7 @@ export function loseLeader(state: RaftState): void {
   state.election.refused.clear()
 }
 
-/** The leader of this epoch is known. A request is sent to it at the end of the step. */
+/** Starts to follow `leaderId` in the current epoch. The first fetch request is sent at the end of this step. */
 export function becomeFollower(step: Step, leaderId: number): void {
   const { state, now } = step
   if (state.leaderId === leaderId) return
@@ -120,8 +118,9 @@ export function becomeFollower(step: Step, leaderId: number): void {
 }
 
 /**
- * Another node says who leads this epoch. If that leader is believed to be gone, only its own messages count, so it is asked. It would not
- * send any by itself to a voter that was removed and does not know it.
+ * Node `from` says that `leaderId` leads this epoch. Normally this node follows that leader, and returns true.
+ * If it believes that leader to be gone, it only sends it a fetch request to check. It cannot wait for BeginQuorumEpoch instead, because it
+ * may have been removed from the voters without knowing.
  */
 export function learnOfLeader(step: Step, leaderId: number, from: number): boolean {
   const { state } = step
@@ -135,7 +134,7 @@ export function learnOfLeader(step: Step, leaderId: number, from: number): boole
   return true
 }
 
-/** Sends a fetch request that a leader answers at once. */
+/** Checks whether `leaderId` is the leader, with a fetch request whose high watermark of 0 asks for an immediate response. */
 export function fetchFromNamedLeader(step: Step, leaderId: number): void {
   const { state } = step
   state.follower.namedLeaderId = leaderId
@@ -157,8 +156,8 @@ export function leaderIsGone(step: Step, place?: number): void {
 }
 
 /**
- * The voters must not start elections at the same time. The leader answers waiting fetch requests together,
- * so all voters would notice its silence together.
+ * Forgets the leader, and schedules an election after a delay that depends on this voter's `place` in line. Without the delay all voters
+ * would start together, because their fetch timeouts expire at the same time.
  */
 export function leaderIsSilent(step: Step, place = placeAfter(step.state, step.state.follower.lastLeaderId)): void {
   const { state, now, random } = step

@@ -1,11 +1,12 @@
-// Finds out that the quorum waits for its leader, and would do better with another one. The leader watches one entry at a time, until the
-// entry is committed and on its own disk. Meanwhile a voter *waits* if it keeps fetching, has flushed what it got, and gets no nearer to
-// that entry, or has it already. If such voters are a majority without the leader, the leader resigns. The cause does not matter:
+// Detects a stalled leader: one that is reachable, but holds up the quorum. The leader times one entry at a time, until the entry is
+// committed and on its own disk. A voter is *waiting* if it keeps fetching and has flushed all that it received, but either makes no
+// progress towards that entry or already has it. If a majority waits for too long, the leader resigns, whatever the cause:
 //
-//   the leader's disk hangs              the voters have flushed the entry, and wait      resigns
-//   its links stall at a large message   the voters request the entry again and again     resigns
-//   all disks are slow, or hang          the voters have not flushed what they got        stays
-//   the voters are paused, or down       they do not fetch                                stays (but see `silenceEndsAt` in leading.ts)
+//   fault                                the voters                                       the leader
+//   the leader's disk hangs              have flushed the entry, and wait                 resigns
+//   its links stall at a large message   request the entry again and again                resigns
+//   all disks are slow, or hang          have not flushed what they received              stays
+//   the voters are paused, or down       do not fetch                                     stays (but see `silenceEndsAt` in leading.ts)
 //
 // Difference from Kafka: its leader resigns only if a majority does not fetch.
 import { stretched } from '../../env/lateness.ts'
@@ -13,9 +14,9 @@ import type { Fetch, FetchSnapshot, FlushReport } from '../messages.ts'
 import { majorityOf } from '../voters.ts'
 import { delayOf, type RaftState, type Step, voteIsSaved } from './state.ts'
 
-/** Voters must have waited for this many fetch timeouts. */
+/** The leader resigns when a majority has waited for it for this many fetch timeouts. */
 const WAIT_TIMEOUTS = 1.25
-/** A disk counts as stalled only after this many times as long as a comparable write took. */
+/** A disk counts as stalled only if a write takes this many times as long as a comparable write. */
 const FAR_SLOWER = 4
 const BACK_OFF = { times: 4, mostTimes: 16, forMs: 60_000 }
 
@@ -23,23 +24,23 @@ export interface WatchedEntry {
   /** The offset after the entry. */
   readonly endOffset: number
   readonly appendedAt: number
-  /** Milliseconds since then in which the leader's process may not have run. */
+  /** Milliseconds since `appendedAt` in which the leader's process may have been paused. They do not count as a stall. */
   pausedMs: number
-  /** By node id of the voter. */
+  /** Each voter's progress towards this entry, by node id. */
   readonly waits: Map<number, Wait>
 }
 
 interface Wait {
   /** The highest flushed offset in the voter's requests. */
   readonly flushedOffset: number
-  /** The highest index of a snapshot chunk that it has requested. */
+  /** The highest snapshot chunk index that the voter has requested. */
   readonly chunkIndex: number
-  /** Times of its first and its last request since it got nearer to the entry. */
+  /** Times of the voter's first and latest request since it last made progress. */
   readonly firstAt: number
   readonly lastAt: number
 }
 
-/** Leader only. When the watched entry is committed and on this node's disk, the newest entry that is not takes its place. */
+/** Leader only. Once the watched entry is committed and flushed locally, starts to watch the newest entry that is still pending. */
 export function watchNextEntry(state: RaftState): void {
   const { endOffset, flushedOffset } = state.log
   const doneOffset = Math.min(state.highWatermark, flushedOffset)
@@ -48,14 +49,14 @@ export function watchNextEntry(state: RaftState): void {
     endOffset > doneOffset ? { endOffset, appendedAt: state.leader.appendedAt, pausedMs: 0, waits: new Map() } : undefined
 }
 
-/** Leader only. Notes the request of a voter. */
+/** Leader only. Records whether a voter's request shows progress towards the watched entry. */
 export function noteWait({ state, now }: Step, request: Fetch | FlushReport | FetchSnapshot): void {
   const { watched } = state.leader
   if (watched === undefined) return
   const before = watched.waits.get(request.from) ?? { flushedOffset: 0, chunkIndex: 0, firstAt: now, lastAt: now }
   const flushedOffset = Math.max(before.flushedOffset, request.type === 'fetchSnapshot' ? 0 : request.flushedOffset)
   const chunkIndex = Math.max(before.chunkIndex, request.type === 'fetchSnapshot' ? request.index : 0)
-  // The voter waits for its own disk.
+  // The voter is waiting for its own disk, not for the leader.
   if (request.type !== 'fetchSnapshot' && request.flushedOffset < request.fetchOffset && flushedOffset === before.flushedOffset) return
   const isNearer = Math.min(flushedOffset, watched.endOffset) > before.flushedOffset || chunkIndex > before.chunkIndex
   const wasAway = now - before.lastAt >= state.fetchTimeoutMs
@@ -80,8 +81,8 @@ export function isMajorityWaiting({ state, now }: Step): boolean {
 }
 
 /**
- * A leader cannot know whether the links between the others are better. If all are slow, each leader would resign in turn and drop the
- * same large entry. So a node that has just resigned allows more time for sending when it leads again.
+ * Lengthens the replication timeout for the next time that this node leads. If all links are slow, each leader would otherwise resign in
+ * turn, and a large entry would never be committed.
  */
 export function backOff({ state, now }: Step): void {
   state.leader.backOff = { times: Math.min(BACK_OFF.times * backOffOf(state, now), BACK_OFF.mostTimes), until: now + BACK_OFF.forMs }
@@ -91,7 +92,7 @@ export function backOffOf({ leader }: RaftState, now: number): number {
   return now < leader.backOff.until ? leader.backOff.times : 1
 }
 
-/** Call it after each event. @param hasWritten  true if the event was the end of a write */
+/** Tracks how long disk writes take. Call it after each event. @param hasWritten  true if the event reports a finished write */
 export function watchDisk({ state, now }: Step, hasWritten: boolean): void {
   if (hasWritten && now > state.disk.writingSince)
     state.disk.longWriteMs = Math.max(now - state.disk.writingSince, state.disk.longWriteMs / 2)

@@ -1,4 +1,4 @@
-// The state of the core: plain data that only the rules change. The driver reads it but never writes it.
+// The state of one Raft node, as plain data. Only the functions in this folder change it. The driver (../driver.ts) only reads it.
 import type { Random } from '../../env/env.ts'
 import { type Lateness, newLateness, repeatedDelayMs } from '../../env/lateness.ts'
 import { assert } from '../../util/assert.ts'
@@ -15,14 +15,14 @@ import { voterSetsOf } from './voter-sets.ts'
 export interface RaftState {
   readonly nodeId: number
   readonly directoryId: string
-  /** The voters in force: the last set in `voterSets`. */
+  /** The current voters: the last set in `voterSets`. */
   voters: readonly Voter[]
   /**
-   * True if this node, with its directory, is in any set of `voterSets`. If its removal is not committed yet,
-   * it may be the only node that can be elected (thesis §4.2.2).
+   * True if this node (id and directory) is in any set of `voterSets`. A removed voter stays electable until its removal is committed,
+   * because it may be the only node whose log is new enough to win (Raft thesis §4.2.2).
    */
   isVoter: boolean
-  /** The voter sets in the log, oldest first: the one that was in force at the high watermark, and all later ones. */
+  /** The last committed voter set, followed by the uncommitted ones in log order. */
   voterSets: VoterSet[]
   readonly fetchTimeoutMs: number
   readonly electionTimeoutMs: number
@@ -32,8 +32,9 @@ export interface RaftState {
   /** The node that got this node's vote in `epoch`; -1 if none did. */
   votedFor: number
   /**
-   * The epoch in this node's messages: the highest one that is on its disk, or that another node has sent. It is `epoch`, except while
-   * a candidate writes its own vote. So a candidate whose disk hangs does not end the epoch of the others.
+   * The epoch that this node puts into its messages: the highest epoch that it has saved to disk or received from another node. It is lower
+   * than `epoch` only while a candidate is still saving its own vote. So a candidate with a hung disk cannot force the other nodes into a
+   * new epoch.
    */
   publicEpoch: number
   /** Leader of `epoch`; -1 if it is unknown or lost. */
@@ -43,21 +44,21 @@ export interface RaftState {
   snapshot: SnapshotId | undefined
   highWatermark: number
 
-  /** Time of the last step. A long time since then means that this process was paused. */
+  /** Time of the last call of `step`. A long gap between two calls means that this process was paused. */
   lastStepAt: number
-  /** How late this node's ticks and the answers of its leaders came. */
+  /** Recent delays of this node's timers and of the leader's responses. Repeated delays lengthen the timeouts. */
   readonly lateness: Lateness
-  /** Until this time, long delays are expected on every node (large-changes.ts). */
+  /** Until this time, timeouts are longer because the nodes are busy with a large metadata change (large-changes.ts). */
   largeChangeUntil: number
   /** Nodes whose address refused a connection and that have sent nothing since. */
   readonly gone: Set<number>
 
-  /** How much of the committed log each voter had on disk, by `id/directory` (acknowledged.ts). */
+  /** For each voter, the highest committed offset that it is known to have flushed. The key is `id/directory` (acknowledged.ts). */
   readonly acknowledged: Map<string, Acknowledged>
   readonly acceptsOldCopy: boolean
   /**
-   * This directory once had all entries before this offset on disk, but no longer had them when it was informed of that;
-   * 0 if it lost nothing.
+   * Set when this node learns that its data directory is an old copy, such as a restored backup: the offset up to which it had acknowledged
+   * entries before. 0 if no loss is known.
    */
   lostOffset: number
   readonly history: HistoryState
@@ -72,107 +73,110 @@ export interface RaftState {
   readonly leader: LeaderState
 }
 
-/** The writes of this node that are finished, and those that are not. */
+/** Tracks which of this node's writes have reached the disk. */
 interface DiskState {
   /** Epoch of the vote that is on disk. */
   savedEpoch: number
-  /** The node that got the vote that is on disk; -1 if none did. */
+  /** The `votedFor` that is on disk; -1 for no vote. */
   savedVotedFor: number
-  /** Time at which the last epoch or vote was given to the disk. */
+  /** Time at which the last write of the epoch and vote was started. */
   savingSince: number
-  /** Granted votes that are sent when the vote is on disk. */
+  /** Responses that grant a vote. They are held back until the vote is on disk. */
   heldResponses: RaftMessage[]
-  /** Time since which the disk has had work and has finished none; Infinity while it has none. */
+  /** Time since which writes have been pending and none has finished; Infinity if no write is pending. */
   writingSince: number
-  /** Duration of the longest recent write, in milliseconds. It is halved with each write. */
+  /** Duration of the slowest recent write, in milliseconds. It decays by half with each later write. */
   longWriteMs: number
 }
 
-/** A voter without a leader (election.ts). */
+/** The election state of a voter that has no leader (election.ts). */
 interface ElectionState {
-  /** Time at which it starts an election, or gives up the current one. Infinity: never. */
+  /** Time at which this voter starts an election, or abandons the current one. Infinity: never. */
   dueAt: number
-  /** Time at which voters that did not answer in this round are asked again. */
+  /** Time at which the vote or pre-vote request is resent to the voters that have not responded. */
   resendAt: number
   /** Voters that granted their vote in this round. */
   readonly granted: Set<number>
   /** Voters that refused their vote in this round. */
   readonly refused: Set<number>
   /**
-   * The voters that have voted for this node in this epoch, itself included once its vote is on disk. A vote also counts after its round
-   * has timed out. Empty once the epoch has had a leader.
+   * The voters that have voted for this node in this epoch, including itself once its own vote is on disk. Unlike `granted`, this set
+   * survives an election timeout, so late votes still count. It is cleared when the epoch gets a leader.
    */
   readonly votes: Set<number>
-  /** The node that still leads `publicEpoch` while this candidate writes its own vote; -1 if none is known. */
+  /** The leader of the previous epoch, if it is still active while this candidate saves its own vote; otherwise -1. */
   lingeringLeaderId: number
 }
 
-/** Decides when elections are held, and which voter goes first (preferences.ts). No safety rule reads it. */
+/** State that decides when elections start, and which voter tries first (preferences.ts). Safety does not depend on it. */
 interface PreferenceState {
-  /** True if the leader is known to be gone, not just silent. Then elections are repeated quickly. Ends when a leader is followed. */
+  /** True if the leader has exited or resigned, rather than timed out. Elections are then retried quickly, until there is a leader. */
   isLeaderGone: boolean
-  /** The voters for whose sake this one has ended a round of pre-votes, and that have not answered it since. Ends with the epoch. */
+  /**
+   * The rival candidates for which this node has abandoned its own pre-vote round (`endRoundForLowerId`). A rival is removed when it
+   * responds to a pre-vote request. A new epoch clears the set.
+   */
   readonly endedRoundFor: Set<number>
   /** Number of epochs that this node has entered since it last knew a leader. */
   epochsWithoutLeader: number
-  /** Until this time, the vote that this node has sent may be about to decide the election. */
+  /** Until this time, this node refuses pre-votes, because the vote that it has just sent may still decide the current election. */
   awaitsResultUntil: number
   /** The leaders that this process has known, the latest first. */
   formerLeaderIds: readonly number[]
-  /** Until this time the latest of them get no pre-vote. */
+  /** Until this time, this node refuses pre-votes to the most recent leaders, so that another voter wins. */
   prefersOthersUntil: number
   /** Time at which this node last lost a leader, or its own leadership. */
   leaderLostAt: number
 }
 
-/** A follower or an observer (following.ts). */
+/** The fetch state of a follower or an observer (following.ts). */
 export interface FollowerState {
-  /** Follower: time at which the leader counts as lost. Observer: time at which it looks for another leader. */
+  /** If the leader has not responded by this time, a follower prepares an election, and an observer looks for another leader. */
   fetchDeadline: number
-  /** True while a request to the leader is unanswered. */
+  /** True while a request to the leader awaits its response. */
   isRequestInFlight: boolean
   /** Time at which the next request is sent. */
   nextRequestAt: number
   /**
-   * True if a hint has already repeated the unanswered request. It does so only once,
-   * because each request replaces the one before and restarts its wait for a change.
+   * True if a gossip hint has already made this node resend the request in flight. That is allowed only once, because each new fetch
+   * request replaces the parked one at the leader and restarts its wait.
    */
   wasRepeatedOnHint: boolean
-  /** True if the leader has answered in this epoch. */
+  /** True if the leader has responded to a fetch request in this epoch. */
   hasFetched: boolean
-  /** Time of the leader's last answer. Only valid with `hasFetched`. */
+  /** Time of the leader's last response. Only valid with `hasFetched`. */
   lastResponseAt: number
   /** The snapshot that is being received, and its chunks so far. */
   receiving: { readonly snapshot: SnapshotId; readonly chunks: Uint8Array[] } | undefined
   /** The last leader followed in this epoch, even if it is lost now; -1 if there was none. */
   lastLeaderId: number
-  /** The node that others named as the leader and that was asked whether it is; -1: none. Its own answer makes it the leader. */
+  /** A possible leader to which this node has sent a fetch request; -1 if none. This node follows it if it responds as the leader. */
   namedLeaderId: number
-  /** Index of the voter that is asked next who leads. */
+  /** Round-robin counter that picks the next voter to ask who the leader is. */
   nextVoter: number
 }
 
-/** The leader (leading.ts). */
+/** The state that only a leader uses (leading.ts). */
 interface LeaderState {
-  /** The other nodes, by `id/directory`. */
+  /** The replication progress of the other voters and the observers, by `id/directory`. */
   readonly replicas: Map<string, ReplicaProgress>
-  /** Time at which voters that do not fetch learn who leads. */
+  /** Earliest time at which BeginQuorumEpoch is resent to voters that do not fetch. */
   announceAt: number
-  /** Time from which the silence of voters counts. */
+  /** The check-quorum timeout runs from this time at the earliest. An election, a voter change or a process pause resets it. */
   silenceCountsFrom: number
   /** Time of the last `probe` event. */
   probedAt: number
-  /** The recent times in which no node fetched. */
+  /** The lengths of recent gaps in which the leader received no fetch request from any node. */
   silences: Lateness
-  /** Time of its last append. */
+  /** Time of the leader's last append. */
   appendedAt: number
-  /** An entry that is not committed yet, or not on its own disk (stalls.ts); undefined if there is none. */
+  /** The entry that the leader is timing to detect a stall (stalls.ts); undefined if all entries are committed and flushed. */
   watched: WatchedEntry | undefined
-  /** Until that time, an entry may take this many times as long to reach the voters. It outlasts the leadership. */
+  /** Set when this node resigns because of a stall. If it leads again before `until`, its replication timeout is `times` as long. */
   backOff: { readonly times: number; readonly until: number }
 }
 
-/** The input of a rule: the state, the time and randomness. The rule adds its effects to `effects`. */
+/** The context of one call of `step`: the state, the time and a source of randomness. Functions add their effects to `effects`. */
 export interface Step {
   readonly state: RaftState
   readonly now: number
@@ -180,7 +184,10 @@ export interface Step {
   readonly effects: RaftEffect[]
 }
 
-/** The delay with which ticks and answers of the leader come repeatedly, or are expected to come; 0 on a machine that is not busy. */
+/**
+ * The recurring delay of timers and leader responses in milliseconds, which lengthens the timeouts. It is 0 on an idle machine, and at
+ * least one fetch timeout during a large metadata change.
+ */
 export function delayOf({ lateness, lastStepAt, largeChangeUntil, fetchTimeoutMs }: RaftState): number {
   return Math.max(repeatedDelayMs(lateness, lastStepAt), lastStepAt < largeChangeUntil ? fetchTimeoutMs : 0)
 }

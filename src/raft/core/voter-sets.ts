@@ -15,7 +15,7 @@ export function voterSetsOf(batches: readonly Batch[]): VoterSet[] {
   })
 }
 
-/** Takes over voter sets from batches that were just appended, on the leader and on followers. */
+/** Applies the voter sets in newly appended batches, on the leader and on followers. */
 export function noteVoters(step: Step, batches: readonly Batch[]): void {
   const sets = voterSetsOf(batches)
   if (sets.length === 0) return
@@ -23,7 +23,7 @@ export function noteVoters(step: Step, batches: readonly Batch[]): void {
   adopt(step)
 }
 
-/** The log was truncated at this offset. The set that was in force before is in force again. */
+/** Drops the voter sets that a truncation to `endOffset` has removed. The previous set applies again. */
 export function forgetVotersFrom(step: Step, endOffset: number): void {
   const { voterSets } = step.state
   const kept = voterSets.filter(({ offset }) => offset < endOffset)
@@ -33,7 +33,7 @@ export function forgetVotersFrom(step: Step, endOffset: number): void {
   adopt(step)
 }
 
-/** A snapshot has replaced the log. If it contains no voter set, it is older than any change of the voters. */
+/** Takes the voters from an installed snapshot. A snapshot without a voter set predates all voter changes, so the oldest set applies. */
 export function restartVoters(step: Step, firstChunk: Uint8Array | undefined): void {
   const voters = readVoters(firstChunk) ?? step.state.voterSets[0]!.voters
   step.state.voterSets = [{ offset: -1, voters }]
@@ -52,7 +52,7 @@ function adopt(step: Step): void {
   state.role = state.isVoter ? 'follower' : 'observer'
 }
 
-/** The leader counts the new voters from now on. Their silence before does not count. */
+/** Applies a new voter set on the leader, and restarts the check-quorum timeout so that new voters have time to fetch. */
 function lead({ state, now }: Step): void {
   for (const replica of state.leader.replicas.values()) replica.isVoter = isVoter(state.voters, replica)
   for (const voter of state.voters) if (voter.nodeId !== state.nodeId) progressOf(state, voter).isVoter = true

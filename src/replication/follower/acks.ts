@@ -1,6 +1,6 @@
-// A promise tells a leader up to which offset a follower's log is durable (docs/internals/ARCHITECTURE.md, rule 1). Each leader gets at
-// most one message per turn, for all partitions whose durable offset moved. On the wire (src/util/pack.ts): [1, 1, broker epoch, [[topic
-// id, partition, leader epoch, ackable offset] …]].
+// The *ack* message, in which a follower tells its leader up to which offset its log is durable (docs/internals/ARCHITECTURE.md, rule 1).
+// Each leader gets one message per turn of the event loop, for all partitions whose durable offset has moved.
+// Wire format (src/util/pack.ts): [1, 1, broker epoch, [[topic id, partition, leader epoch, ackable offset] …]].
 import type { Clock } from '../../env/env.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import { PackError, pack, type Unpacked, unpack } from '../../util/pack.ts'
@@ -16,7 +16,7 @@ export interface PartitionAck {
 const TYPE = 1
 const VERSION = 1
 const MAX_BYTES = 4 * 1024 * 1024
-/** The most promises in one message. After a restart there is one for every partition at once. */
+/** Maximum number of partitions in one message. After a restart, a follower acknowledges all its partitions at once. */
 export const MAX_ACKS = 20_000
 
 export function encodeAcks(brokerEpoch: number, acks: readonly PartitionAck[]): Buffer {
@@ -48,7 +48,7 @@ function isInteger(value: Unpacked | undefined): value is number {
   return Number.isSafeInteger(value)
 }
 
-/** Collects things for several destinations, and passes on those of each destination together at the end of the turn. */
+/** Collects items by destination, and delivers each destination's items together at the end of the turn of the event loop. */
 export class TurnBatcher<T> {
   readonly #clock: Clock
   readonly #deliver: (to: number, items: ReadonlySet<T>) => void

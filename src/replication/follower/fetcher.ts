@@ -1,5 +1,5 @@
-// Fetches from one leader all partitions that it leads and this broker follows. The rules are in follower.ts: this file sends their
-// requests, passes them the answers, and performs their effects on the logs.
+// Fetches all partitions that this broker follows from one leader. The logic is in follower.ts. This file does the I/O: it sends the
+// requests, passes the responses to that logic, and applies its effects to the logs.
 import { type Env, isFullDisk, type Timer } from '../../env/env.ts'
 import { memoryFor } from '../../limits/budgets.ts'
 import type { EpochEntry } from '../../log/state/epochs.ts'
@@ -23,7 +23,7 @@ import {
   takeAck,
 } from './follower.ts'
 
-/** Time for the leader's answer, in addition to the time for which the fetch may wait there. After it, the leader counts as dead. */
+/** A fetch request times out after its maximum wait at the leader plus this time. */
 const RESPONSE_TIMEOUT_MS = 5000
 
 type Effect<T extends FollowerEffect['type']> = Extract<FollowerEffect, { type: T }>
@@ -33,14 +33,14 @@ export interface FetcherOptions {
   readonly self: () => IsrMember
   readonly settings: FollowerSettings
   readonly world: ReplicationWorld
-  /** Sends the leader the promise of this replica (`takePromise`), soon. */
+  /** Schedules a message that reports this replica's durable offset to the leader (acks.ts). */
   readonly scheduleAck: (replica: LocalReplica) => void
   readonly fail: (error: Error) => void
   readonly throttle: CatchUpThrottle
   readonly isThrottled: (replica: LocalReplica) => boolean
 }
 
-/** A followed replica as the rules read it, and the timer of its rest. */
+/** The read-only view of a replica that follower.ts gets, and the timer for the replica's back-off or throttling. */
 class ReplicaView implements FollowedReplica {
   readonly replica: LocalReplica
   readonly #world: ReplicationWorld
@@ -69,7 +69,7 @@ class ReplicaView implements FollowedReplica {
     return this.replica.highWatermark
   }
 
-  /** From the epoch of the last committed record on. */
+  /** The log's leader epochs, starting with the epoch of the last committed record. */
   get recentEpochs(): readonly EpochEntry[] {
     const { epochs } = this.log
     const first = epochs.epochAt(this.highWatermark - 1)
@@ -87,9 +87,9 @@ export class Fetcher {
   readonly #env: Env
   readonly #o: FetcherOptions
   readonly #state: FollowerState
-  /** By topic id and partition, as `#state` has them. */
+  /** The followed replicas, by topic id and partition. */
   readonly #views = new Map<string, ReplicaView>()
-  /** Settles when all answers so far are processed. */
+  /** Resolves when the responses to all requests sent so far have been processed. */
   #processed: Promise<void> = Promise.resolve()
   #leaderTimer: Timer | undefined
   #responseCount = 0
@@ -102,7 +102,10 @@ export class Fetcher {
     this.#state = followLeader({ settings: o.settings, maxBacklogBytes: memoryFor(env, 'unwrittenFetches') })
   }
 
-  /** The number of the response that is awaited; undefined if nothing is followed, or if this broker's disk holds the next request back. */
+  /**
+   * The sequence number of the fetch response that this broker is waiting for. Undefined if it follows no partition of this leader, or if
+   * fetching is paused for the local disk.
+   */
   get awaitedResponse(): number | undefined {
     const { partitions, inFlight, failures } = this.#state
     return partitions.size > 0 && inFlight + failures > 0 ? this.#responseCount : undefined
@@ -127,7 +130,7 @@ export class Fetcher {
     for (const { timer } of this.#views.values()) timer?.cancel()
   }
 
-  /** The metadata log says that the leader is live again: it is asked at once. */
+  /** Ends the back-off and fetches at once. Called when the metadata log shows that the leader is live again. */
   retryNow(): void {
     this.#leaderTimer?.cancel()
     this.#step({ type: 'leaderReturned' })
@@ -138,12 +141,12 @@ export class Fetcher {
     this.#step({ type: 'progressed', replica })
   }
 
-  /** @returns the promise to send now; undefined: nothing may be promised */
+  /** Returns the offset to acknowledge to the leader now; undefined until the leader has confirmed that the logs do not diverge. */
   takeAck(replica: LocalReplica): { leaderEpoch: number; ackableOffset: number } | undefined {
     return takeAck(this.#state, replica)
   }
 
-  /** @param bufferRef  holds the memory of the answer that the event is about */
+  /** @param bufferRef  reference to the buffer of the fetch response, if the event carries one */
   #step(event: FollowerEvent, bufferRef?: BufferRef): void {
     if (this.#closed) return
     for (const effect of step(this.#state, event, this.#env.clock.now())) this.#perform(effect, bufferRef)
@@ -327,7 +330,7 @@ export class Fetcher {
     this.#step({ type: 'appended', partition, response, waitMs })
   }
 
-  /** The partition rests while its log is changed. */
+  /** Runs a truncation or reset of the log. The partition is not fetched until that has finished. */
   #change(view: ReplicaView, effect: Extract<FollowerEffect, { partition: unknown }>, change: () => Promise<void>): void {
     const { replica } = view
     const { partition } = effect
@@ -355,7 +358,10 @@ export class Fetcher {
     await log.truncateTo(offset)
   }
 
-  /** Until this broker knows that the topic has tiered storage, its log would drop the remote records again. */
+  /**
+   * Requests the leader's local log start offset. The result is ignored until this broker knows that the topic has tiered storage, because
+   * until then its log would drop the remote records.
+   */
   async #requestLocalStart({ topicId, partition: index, log }: LocalReplica, { partition }: Effect<'requestLocalStart'>): Promise<void> {
     const isEmpty = log.localStartOffset === log.logEndOffset
     const request = { topicId, partition: index, leaderEpoch: partition.leaderEpoch, isEmpty }
@@ -383,7 +389,9 @@ export class Fetcher {
     view.timer = this.#env.clock.setTimer(ms, () => this.#step({ type: 'pauseEnded', partition, waitMs: 0 }))
   }
 
-  /** Stops the node if the error is a bug. The log itself reports all others: it is closed, or its disk failed. */
+  /**
+   * Stops the node on a failed assertion. Other errors mean that the log is closed or its disk has failed, which the log reports itself.
+   */
   #failOnBug(error: Error): void {
     if (error.name === 'AssertionError') this.#o.fail(error)
   }

@@ -1,4 +1,4 @@
-// The leaders that this broker follows: one fetcher for each, and the sending of promises to all of them.
+// Keeps one fetcher for each leader that this broker follows, and sends the acknowledged offsets to those leaders.
 import type { Env } from '../../env/env.ts'
 import type { Following, LocalReplica } from '../local-replica.ts'
 import type { FollowerSettings, IsrMember, ReplicationWorld } from '../replication-world.ts'
@@ -9,7 +9,7 @@ import { Fetcher } from './fetcher.ts'
 interface Options {
   readonly world: ReplicationWorld
   readonly settings: FollowerSettings
-  /** This broker with the epoch of its present registration. */
+  /** Returns this broker's id and current broker epoch. */
   readonly self: () => IsrMember
   readonly fail: (error: Error) => void
   /** Shared by the fetchers of all leaders. */
@@ -47,13 +47,13 @@ export class FollowedLeaders {
     this.#fetcherOf.get(replica)?.progressed(replica)
   }
 
-  /** Repeats the replica's promise: it may have been lost, which nothing shows while the replica is in the in-sync set. */
+  /** Called when the replica is out of the ISR. Resends its acknowledged offset, in case the last message was lost unnoticed. */
   outOfSync(replica: LocalReplica): void {
     const leaderId = this.#fetcherOf.get(replica)?.leaderId
     if (leaderId !== undefined) this.#acks.add(leaderId, replica)
   }
 
-  /** The metadata log says that the broker is live. */
+  /** Called when the metadata log shows that the broker is live. A fetcher that is backing off from it retries at once. */
   isBack(brokerId: number): void {
     this.#fetchers.get(brokerId)?.retryNow()
   }

@@ -1,20 +1,18 @@
-// The follower's side of the fetch protocol: the next fetch request to one leader, and the effects of each answer. The counterpart is
-// ../leader/follower-session.ts. The functions here do no I/O: fetcher.ts passes them events and performs their effects.
-// Facts: KIP-101, KIP-227 (sessions), KIP-279, KIP-595 (divergence in the answer); kafka.server.AbstractFetcherThread,
-// ReplicaFetcherThread.
+// The follower's side of the fetch protocol: builds the fetch requests to one leader, and decides what to do with each response. The
+// counterpart is ../leader/follower-session.ts. There is no I/O here: fetcher.ts delivers the events and performs the effects.
+// Sources: KIP-101, KIP-227 (sessions), KIP-279, KIP-595 (diverging epoch); kafka.server.AbstractFetcherThread, ReplicaFetcherThread.
 //
-// - Where the two logs diverge, the leader says so in its answer. The follower truncates its log there and fetches again, until the logs
-//   agree. It never truncates to a high watermark.
-// - A leader without records below a high watermark that this follower knows has an old copy, or was elected uncleanly. The follower
-//   reports it to the controller, which elects a complete copy if there is one. Otherwise the follower saves a copy of those records before
-//   it truncates them.
-// - A follower that needs records which have left the leader's disk (KIP-405) does not copy them: it begins at the leader's local start.
+// - If the logs diverge, the response says where. The follower truncates its log there and fetches again, until the logs match. It never
+//   truncates to a high watermark.
+// - If the leader lacks records below the follower's high watermark, it was restored from a backup or elected uncleanly. The follower
+//   reports that to the controller, which elects a complete replica if it can. Otherwise the follower saves those records to a separate
+//   file, and truncates.
+// - A follower does not fetch records that are only in tiered storage (KIP-405). It starts at the leader's local log start offset.
 //
-// Where we differ from Kafka:
-// - A second request may be sent while the leader still holds the first, which it then answers at once. So a new partition never waits for
-//   the others. At most two requests are under way, and their answers are processed in order.
-// - A follower reports its durable offset in a message of its own, the promise (docs/internals/ARCHITECTURE.md, rule 1), not with its
-//   fetches.
+// Differences from Kafka:
+// - A second request may be sent while the first is parked at the leader, which then completes the first at once. So a newly added
+//   partition does not wait. At most two requests are in flight, and their responses are processed in order.
+// - A fetch does not acknowledge records. The follower reports its durable offset in a separate *ack* message (acks.ts).
 import type { EpochEntry } from '../../log/state/epochs.ts'
 import type { LocalStart } from '../../log/tiers.ts'
 import { type Fetch, nextSessionEpoch } from '../../protocol/api/01-fetch.ts'
@@ -37,17 +35,17 @@ export type FetchResponse = ResponseOut<typeof Fetch>
 export type PartitionResponse = FetchResponse['responses'][number]['partitions'][number]
 
 const MAX_IN_FLIGHT = 2
-/** How long a partition rests after its disk refused records. */
+/** Back-off for a partition after the local disk has refused its records. */
 const STORAGE_BACK_OFF_MS = 1000
 
-/** This broker's copy of a partition, as the rules read it. They change it through effects only. */
+/** A read-only view of this broker's replica. The functions here change the replica only through effects. */
 export interface FollowedReplica {
   readonly topicId: Uuid
   readonly partition: number
   readonly highWatermark: number
-  /** Whether the committed in-sync set holds this broker. */
+  /** True if this broker is in the committed ISR. */
   readonly isInSync: boolean
-  /** For a leader that searches for the longest log. */
+  /** The latest leader epochs of the log. A new leader uses them to find the most complete replica (../leader/longest-log.ts). */
   readonly recentEpochs?: readonly EpochEntry[]
   readonly log: {
     readonly logStartOffset: number
@@ -59,26 +57,26 @@ export interface FollowedReplica {
   }
 }
 
-/** One partition under one leader epoch. Events about a partition that is no longer followed, or under another epoch, are ignored. */
+/** The fetch state of one partition in one leader epoch. A new epoch gets a new object, and events for the old object are ignored. */
 export interface FollowedPartition {
   readonly key: string
   readonly replica: FollowedReplica
   readonly leaderEpoch: number
-  /** Number of the request that added the partition to the present session; undefined: the session does not have it. */
+  /** Sequence number of the request that added the partition to the fetch session; undefined if it is not in the session. */
   firstListedIn: number | undefined
-  /** Number of the last request that named the partition. Answers to earlier requests begin before `fetchOffset`. */
+  /** Sequence number of the last request that listed the partition. Responses to earlier requests are for an outdated fetch offset. */
   lastListedIn: number
-  /** The offset in the last request that named the partition; -1: none did. */
+  /** The fetch offset that was last sent to the leader; -1 if none was sent. */
   fetchOffset: number
-  /** Not fetched for now: its log is being changed, an error needs time, or it catches up faster than it may. */
+  /** True while the partition is not fetched: during a truncation, a back-off after an error, or throttling. */
   isPaused: boolean
-  /** The leader lacks records below this copy's high watermark. */
+  /** True once the leader was found to lack records below this replica's high watermark. */
   hasReportedLeader: boolean
-  /** The leader has answered a fetch in this epoch without divergence, so the durable offset may be promised. */
+  /** True once a fetch response in this epoch has shown that the logs do not diverge. Only then may the follower acknowledge offsets. */
   isValidated: boolean
   acknowledgedOffset: number
   leaderHighWatermark: number
-  /** Bytes appended since the partition is followed, and the log's count of written bytes at that time. */
+  /** Bytes appended since this object was created. `writtenBefore` is the log's `totalWrittenBytes` at its creation. */
   appendedBytes: number
   readonly writtenBefore: number
   unwrittenBytes: number
@@ -87,33 +85,33 @@ export interface FollowedPartition {
 /** All partitions that this broker follows at one leader, and the fetch session they share. */
 export interface FollowerState {
   readonly settings: Pick<FollowerSettings, 'fetchWaitMaxMs' | 'fetchBackoffMs'>
-  /** Nothing more is fetched while more bytes than this are appended and not written. */
+  /** Fetching pauses while more than this many fetched bytes are waiting to be written to disk. */
   readonly maxBacklogBytes: number
   readonly partitions: Map<string, FollowedPartition>
-  /** To be named in the next request: new to the session, or with another fetch offset than the session knows. */
+  /** The partitions that the next incremental fetch must list: they are new to the session, or their fetch offset has changed. */
   readonly changed: Set<FollowedPartition>
-  /** To be removed from the session by the next request. */
+  /** The partitions that the next request removes from the fetch session. */
   forgotten: PartitionId[]
   /** 0: there is no session, and the next request begins one. */
   sessionId: number
   sessionEpoch: number
   requestCount: number
-  /** Requests without an answer so far. */
+  /** Number of fetch requests that await their response. */
   inFlight: number
   isTurnAwaited: boolean
-  /** The leader did not answer, and is not asked for a while. */
+  /** True during the back-off after a failed fetch request. */
   isBackingOff: boolean
-  /** An answer is being processed, and the next request waits for its effects. */
+  /** True while a response is being processed. The next request waits until its records are appended. */
   isProcessingResponse: boolean
   backlogBytes: number
-  /** Partitions whose last promise is not confirmed by a high watermark of the leader. Promises can be lost, so these are repeated. */
+  /** Partitions whose last acknowledged offset has not shown up in the leader's high watermark. The ack may be lost, so it is resent. */
   readonly unconfirmed: Set<FollowedPartition>
   repeatedAtMs: number
-  /** Consecutive failures of the leader. */
+  /** Number of consecutive failed fetches from this leader. */
   failures: number
 }
 
-/** A partition as a fetch request names it. */
+/** One partition's entry in a fetch request. */
 export interface FetchPosition extends PartitionId {
   readonly leaderEpoch: number
   readonly fetchOffset: number
@@ -128,16 +126,16 @@ export type FollowerEvent =
   /** The metadata log says that the leader is live again. */
   | { readonly type: 'leaderReturned' }
   | { readonly type: 'leaderBackOffEnded' }
-  /** All events that came together have been passed in. */
+  /** The turn of the event loop has ended, so all changes from that turn can go into one request. */
   | { readonly type: 'turnEnded' }
   | { readonly type: 'responded'; readonly request: number; readonly response: FetchResponse }
-  /** The effects of the last answer are performed. */
+  /** All effects of the last response have been performed. */
   | { readonly type: 'responseProcessed' }
-  /** There was no answer, or it could not be read. */
+  /** A fetch request failed: there was no response, or it could not be decoded. */
   | { readonly type: 'lost'; readonly cause: string }
-  /** Bytes of the log were written or flushed, or given up because the disk is full. */
+  /** The log has written or flushed records, or has dropped unwritten records because the disk is full. */
   | { readonly type: 'progressed'; readonly replica: PartitionId }
-  /** @param waitMs  how long the partition must wait because it catches up faster than it may */
+  /** The `append` effect has finished. `waitMs` is the throttle time before the partition's next fetch. */
   | {
       readonly type: 'appended'
       readonly partition: FollowedPartition
@@ -145,24 +143,21 @@ export type FollowerEvent =
       readonly waitMs: number
       readonly error?: { readonly code: number; readonly message: string } | undefined
     }
-  /**
-   * The rest or the wait of a partition is over.
-   * @param waitMs  0, or how long it must still wait because it catches up faster than it may
-   */
+  /** The partition's back-off or throttle time has expired. `waitMs` is the remaining throttle time, or 0. */
   | { readonly type: 'pauseEnded'; readonly partition: FollowedPartition; readonly waitMs: number }
-  /** The log was truncated, or begun anew. */
+  /** The log was truncated, or was emptied and restarted at a new offset. */
   | { readonly type: 'truncated'; readonly partition: FollowedPartition }
-  /** The disk had no space for the copy that must be saved first. */
+  /** The truncation failed because the disk is full, for example while the removed records were being saved. */
   | { readonly type: 'truncationRefused'; readonly partition: FollowedPartition; readonly cause: string }
   | { readonly type: 'logStartMoved'; readonly partition: FollowedPartition }
-  /** @param start  undefined: the leader gave no answer, or cannot tell */
+  /** The result of `requestLocalStart`. `start` is undefined if the leader did not respond, or does not know its local log start. */
   | { readonly type: 'localStartReceived'; readonly partition: FollowedPartition; readonly start: LocalStart | undefined }
-  /** The controller knows of the old leader. @param isReplaced  another copy leads next */
+  /** The controller has responded to `reportOldLeader`. `isReplaced` is true if it elects another replica. */
   | { readonly type: 'reported'; readonly partition: FollowedPartition; readonly endOffset: number; readonly isReplaced: boolean }
   | { readonly type: 'reportFailed'; readonly partition: FollowedPartition; readonly cause: string }
 
 export type FollowerEffect =
-  /** `turnEnded` is due when the present events have been passed in. */
+  /** Deliver `turnEnded` at the end of this turn of the event loop. */
   | { readonly type: 'awaitTurn' }
   | {
       readonly type: 'fetch'
@@ -172,7 +167,7 @@ export type FollowerEffect =
       readonly positions: readonly FetchPosition[]
       readonly forgotten: readonly PartitionId[]
     }
-  /** The leader is to hear up to where the log is durable (`takePromise`). */
+  /** Report the log's durable offset to the leader (`takeAck`). */
   | { readonly type: 'ack'; readonly partition: FollowedPartition }
   | { readonly type: 'append'; readonly partition: FollowedPartition; readonly response: PartitionResponse }
   | { readonly type: 'followHighWatermark'; readonly partition: FollowedPartition; readonly offset: number }
@@ -180,15 +175,15 @@ export type FollowerEffect =
   | { readonly type: 'truncate'; readonly partition: FollowedPartition; readonly offset: number }
   /** As `truncate`, but the records after `offset` are saved first. */
   | { readonly type: 'saveAndTruncate'; readonly partition: FollowedPartition; readonly offset: number }
-  /** The log becomes empty, and begins at `offset`. */
+  /** Empty the log, and restart it at `offset`. */
   | { readonly type: 'resetLog'; readonly partition: FollowedPartition; readonly offset: number }
-  /** `localStartAnswered` is due. */
+  /** Request the leader's local log start offset (KIP-405), and deliver the result as `localStartReceived`. */
   | { readonly type: 'requestLocalStart'; readonly partition: FollowedPartition }
-  /** The log becomes empty on the disk, and has the leader's remote records. */
+  /** Empty the local log, and restart it at the leader's local log start offset. Earlier records are read from tiered storage. */
   | { readonly type: 'beginAtLocalStart'; readonly partition: FollowedPartition; readonly start: LocalStart }
-  /** The controller is to hear that the leader's log ends, or diverges, at `endOffset`, below this copy's high watermark. */
+  /** Tell the controller that the leader lacks committed records: its log ends or diverges at `endOffset`, below the high watermark. */
   | { readonly type: 'reportOldLeader'; readonly partition: FollowedPartition; readonly endOffset: number; readonly isFirst: boolean }
-  /** @param isExpected  the metadata log has, or will have, another leader epoch */
+  /** Deliver `pauseEnded` after `ms`. `isExpected` is true for a routine cause, such as a leader change, which needs no warning. */
   | {
       readonly type: 'backOff'
       readonly partition: FollowedPartition
@@ -196,7 +191,7 @@ export type FollowerEffect =
       readonly cause?: string
       readonly isExpected?: boolean
     }
-  /** The partition caught up faster than it may. */
+  /** The partition has exceeded the replication throttle. Deliver `pauseEnded` after `ms`. */
   | { readonly type: 'throttle'; readonly partition: FollowedPartition; readonly ms: number }
   | { readonly type: 'lostLeader'; readonly cause: string }
   | { readonly type: 'backOffFromLeader'; readonly ms: number }
@@ -285,7 +280,7 @@ export function step(state: FollowerState, event: FollowerEvent, now: number): r
       takeLocalStart(at, event.partition, event.start)
       break
     case 'reported':
-      // If another copy leads next, the metadata log will say so. Until then this leader is asked again.
+      // If the leader is being replaced, keep the records, and retry until the metadata log names the new leader.
       if (event.isReplaced) backOff(at, event.partition, { ms: state.settings.fetchBackoffMs })
       else at.effects.push({ type: 'saveAndTruncate', partition: event.partition, offset: event.endOffset })
       break
@@ -296,7 +291,7 @@ export function step(state: FollowerState, event: FollowerEvent, now: number): r
   return at.effects
 }
 
-/** @returns the promise to send now; undefined: nothing may be promised */
+/** Returns the offset to acknowledge, and records it as sent. Undefined until the leader has confirmed that the logs do not diverge. */
 export function takeAck(state: FollowerState, replica: PartitionId): { leaderEpoch: number; ackableOffset: number } | undefined {
   const partition = state.partitions.get(keyOf(replica))
   if (partition === undefined || !partition.isValidated) return undefined
@@ -355,7 +350,7 @@ function noteProgress(at: Step, partition: FollowedPartition | undefined): void 
   const wasFull = state.backlogBytes > state.maxBacklogBytes
   countUnwritten(state, partition)
   if (wasFull && state.backlogBytes <= state.maxBacklogBytes) fetchSoon(at)
-  // The disk is full, and the log gave up records that were appended and not written.
+  // The log has dropped unwritten records because the disk is full. Fetch again from its new end.
   if (!partition.isPaused && partition.fetchOffset > log.logEndOffset) listAgain(at, partition)
   if (partition.isValidated && log.ackableOffset > partition.acknowledgedOffset) at.effects.push({ type: 'ack', partition })
 }
@@ -363,7 +358,7 @@ function noteProgress(at: Step, partition: FollowedPartition | undefined): void 
 function countUnwritten(state: FollowerState, partition: FollowedPartition): void {
   const { log } = partition.replica
   const written = log.totalWrittenBytes - partition.writtenBefore
-  // Bytes that a full disk refused were given up, and will never count as written.
+  // Nothing is waiting to be written, so reset the count. It may include bytes that were dropped because the disk was full.
   if (log.writtenOffset >= log.logEndOffset) partition.appendedBytes = written
   const unwritten = Math.max(0, partition.appendedBytes - written)
   state.backlogBytes += unwritten - partition.unwrittenBytes
@@ -387,14 +382,14 @@ function listAgain(at: Step, partition: FollowedPartition): void {
 
 // -------------------------------------------------------------------------------------------------------------------------------- requests
 
-/** Events that come together lead to one request. */
+/** Schedules a fetch for the end of this turn of the event loop, so that several changes share one request. */
 function fetchSoon({ state, effects }: Step): void {
   if (state.isTurnAwaited) return
   state.isTurnAwaited = true
   effects.push({ type: 'awaitTurn' })
 }
 
-/** A second request is sent only if it says something new to the session. */
+/** Sends a fetch request unless fetching is paused. While one is in flight, a second is sent only if it changes the session. */
 function maybeFetch(at: Step): void {
   const { state } = at
   if (state.isProcessingResponse || state.isBackingOff || state.backlogBytes > state.maxBacklogBytes) return
@@ -410,7 +405,7 @@ function fetch({ state, effects }: Step): void {
   for (const partition of isFirst ? state.partitions.values() : state.changed) {
     if (!partition.isPaused) positions.push(positionOf(partition, request))
   }
-  // A partition may be forgotten and named in the same request: the leader forgets first, and then treats it as new.
+  // A request may both remove and list a partition. The leader removes it first, and then adds it as new.
   const forgotten = isFirst ? [] : state.forgotten
   state.changed.clear()
   state.forgotten = []
@@ -435,13 +430,13 @@ function positionOf(followed: FollowedPartition, request: number): FetchPosition
   }
 }
 
-// --------------------------------------------------------------------------------------------------------------------------------- answers
+// ------------------------------------------------------------------------------------------------------------------------------- responses
 
 function takeResponse(at: Step, request: number, response: FetchResponse): void {
   const { state } = at
   const { errorCode } = response
   if (errorCode !== NONE) {
-    // The leader is another process now, or ended the session with its connection. A new session can begin at once.
+    // These errors only mean that the leader has lost the session, after a restart or a reconnect. No back-off is needed.
     const canRetryAtOnce = errorCode === FETCH_SESSION_ID_NOT_FOUND || errorCode === INVALID_FETCH_SESSION_EPOCH
     loseSession(at, { cause: errorName(errorCode), canRetryAtOnce })
     return
@@ -452,7 +447,7 @@ function takeResponse(at: Step, request: number, response: FetchResponse): void 
   for (const { topicId, partitions } of response.responses) {
     for (const result of partitions) {
       const partition = state.partitions.get(keyOf({ topicId, partition: result.partitionIndex }))
-      // If the partition was first named in a later request, the answer is about an earlier following of it.
+      // Skip a partition that is paused, or that was removed or added again after this request was sent.
       if (partition?.firstListedIn === undefined || partition.firstListedIn > request || partition.isPaused) continue
       if (partition.lastListedIn > request) takeOutdated(at, partition, result)
       else takePartition(at, partition, result)
@@ -483,7 +478,7 @@ function takePartition(at: Step, partition: FollowedPartition, response: Partiti
 
 function noteAppend(at: Step, { partition, response, waitMs, error }: Extract<FollowerEvent, { type: 'appended' }>): void {
   const { state } = at
-  // The epoch of the log's last batch is not covered by its checksum, and a flipped bit made it too high.
+  // The local log has a higher epoch than the leader. The epoch of its last batch must be corrupt: the CRC does not cover that field.
   if (error?.code === FENCED_LEADER_EPOCH) truncateLatestEpoch(at, partition)
   else if (error !== undefined)
     backOff(at, partition, {
@@ -496,7 +491,7 @@ function noteAppend(at: Step, { partition, response, waitMs, error }: Extract<Fo
   followOffsets(at, partition, response)
 }
 
-/** A partition that must wait leaves the session meanwhile, so that the leader does not send the same records again. */
+/** Continues fetching after an append. A throttled partition leaves the session meanwhile, so that the leader does not resend records. */
 function continueFetching({ state, effects }: Step, partition: FollowedPartition, waitMs: number): void {
   if (waitMs === 0) {
     state.changed.add(partition)
@@ -509,7 +504,10 @@ function continueFetching({ state, effects }: Step, partition: FollowedPartition
   effects.push({ type: 'throttle', partition, ms: waitMs })
 }
 
-/** The log has moved on since this fetch, so its records are not needed. Its offsets are: the leader may not repeat them. */
+/**
+ * Handles a response for an outdated fetch offset. Its records are dropped. Its high watermark and log start offset are applied, because
+ * the leader sends each change only once.
+ */
 function takeOutdated(at: Step, partition: FollowedPartition, response: PartitionResponse): void {
   if (response.errorCode === NONE && response.divergingEpoch.endOffset < 0 && partition.isValidated) followOffsets(at, partition, response)
 }
@@ -519,15 +517,15 @@ function followOffsets({ state, effects }: Step, partition: FollowedPartition, {
   partition.leaderHighWatermark = highWatermark
   if (isConfirmed(partition)) state.unconfirmed.delete(partition)
   effects.push({ type: 'followHighWatermark', partition, offset: highWatermark })
-  // The local log cannot begin after the records that it has.
+  // Follow the leader's log start offset, but not beyond the records that are written locally.
   const offset = Math.min(logStartOffset, log.writtenOffset)
   if (offset > log.logStartOffset) effects.push({ type: 'moveLogStart', partition, offset })
 }
 
 function takeError(at: Step, partition: FollowedPartition, { errorCode, logStartOffset }: PartitionResponse): void {
   const { log } = partition.replica
-  // The two logs have no offset in common: the leader's begins after the end of this one, or, after an unclean election, it ends before
-  // this one begins. In the second case this log is empty.
+  // The log must be reset if it does not overlap the leader's. Either the leader's log starts after this log ends, or an unclean leader's
+  // log ends before this log starts. In the second case, truncation has already emptied this log.
   const isEmpty = log.logStartOffset === log.logEndOffset
   const isOutside = logStartOffset > log.logEndOffset || (isEmpty && logStartOffset >= 0 && logStartOffset < log.logEndOffset)
   if (errorCode === OFFSET_OUT_OF_RANGE && isOutside) {
@@ -550,7 +548,12 @@ function takeLocalStart(at: Step, partition: FollowedPartition, start: LocalStar
   else backOff(at, partition, { ms: at.state.settings.fetchBackoffMs, cause: 'its local start is not known', isExpected: true })
 }
 
-/** The records after the end of `leader.epoch`, in the leader's log or in this one, are not the leader's. */
+/**
+ * Truncates to the end of `leader.epoch` in the leader's log or in this log, whichever is lower.
+ *
+ * Example: epoch 4 ends at offset 10 here, and at 8 on the leader. With a high watermark of 7, the follower truncates to 8. With a high
+ * watermark of 9, that would delete the committed offset 8. So the follower reports the leader to the controller first.
+ */
 function takeDivergence(at: Step, partition: FollowedPartition, leader: { readonly epoch: number; readonly endOffset: number }): void {
   const { log, highWatermark } = partition.replica
   const own = log.epochs.endOffsetFor(leader.epoch)
@@ -577,9 +580,9 @@ function endResponse(at: Step): void {
   maybeFetch(at)
 }
 
-// ----------------------------------------------------------------------------------------------------------------------- loss and promises
+// --------------------------------------------------------------------------------------------------------------------------- loss and acks
 
-/** The next session names every partition again. It begins after a rest, or at once if `mayHurry` is set and this is the first failure. */
+/** Drops the fetch session, so that the next request is a full fetch. It backs off, except on a first failure with `canRetryAtOnce`. */
 function loseSession(at: Step, { cause, canRetryAtOnce = false }: { cause: string; canRetryAtOnce?: boolean }): void {
   const { state, effects } = at
   state.sessionId = state.sessionEpoch = 0
@@ -587,7 +590,7 @@ function loseSession(at: Step, { cause, canRetryAtOnce = false }: { cause: strin
   state.changed.clear()
   for (const partition of state.partitions.values()) {
     partition.firstListedIn = undefined
-    // Promises may be lost with the connection. They are sent again after the next good fetch.
+    // Acks may have been lost with the connection. The next successful fetch makes the follower send them again.
     partition.isValidated = false
   }
   if (state.inFlight > 0 || state.partitions.size === 0) return
@@ -600,7 +603,7 @@ function loseSession(at: Step, { cause, canRetryAtOnce = false }: { cause: strin
   }
 }
 
-/** Promises without a sign that they arrived are repeated, at most once in the time that a fetch may wait. */
+/** Resends the acknowledged offsets that the leader may not have received, at most once per `fetchWaitMaxMs`. */
 function resendAcks({ state, now, effects }: Step): void {
   if (state.unconfirmed.size === 0 || now - state.repeatedAtMs < state.settings.fetchWaitMaxMs) return
   state.repeatedAtMs = now
@@ -611,8 +614,8 @@ function resendAcks({ state, now, effects }: Step): void {
 }
 
 /**
- * Whether the leader's high watermark shows that the promise arrived. While this broker is not in the in-sync set, the high watermark does
- * not depend on its promises and shows nothing.
+ * True if the leader's high watermark proves that it received the last acknowledged offset. That works only for a member of the ISR,
+ * because the high watermark does not wait for other replicas.
  */
 function isConfirmed({ replica, acknowledgedOffset, leaderHighWatermark }: FollowedPartition): boolean {
   return acknowledgedOffset <= leaderHighWatermark && replica.isInSync

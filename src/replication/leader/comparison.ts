@@ -1,6 +1,7 @@
-// A new process may find less in a log than the replica had. If it leads, it compares the log with others before it serves clients:
-// with one witness if other replicas still count (witnesses.ts), and with all replicas if none does (longest-log.ts).
-// The winner of an unclean election compares its log with all running replicas.
+// Keeps a new leader that may have lost records from serving clients until it has compared its log with other replicas.
+// - After a restart, it waits for a fetch from one other member of the ISR or ELR, a *witness* (witnesses.ts).
+// - If there is no such member and its log may have lost its end, it compares with all replicas (longest-log.ts).
+// - After an unclean election, it compares with all running replicas.
 import type { Timer } from '../../env/env.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
 import type { LocalReplica, ReplicaWorld } from '../local-replica.ts'
@@ -8,23 +9,23 @@ import type { LeaderReplica } from './leader.ts'
 import { LongestLogSearch, type SearchReason } from './longest-log.ts'
 import { COMPARISON_MS, type Witnesses, witnessesOf } from './witnesses.ts'
 
-/** The doubts about one replica's log, from the start of the process until they are settled. */
+/** Tracks whether one replica's log must still be compared with other replicas before it can be trusted as the leader's log. */
 export class LogComparison {
   readonly #replica: LocalReplica
   readonly #world: ReplicaWorld
-  /** Since this process began, the replica has led, or followed a leader that answered: its log is not an old copy. */
+  /** True once this replica has led, or has fetched successfully, since the broker started. Only its first role waits for a comparison. */
   #hadRole = false
-  /** The log had records when it was opened. A log without any may be new, and the first leader may have died before it answered. */
+  /** True if the log had records when it was opened. An empty log may just be a new partition whose first leader died early. */
   readonly #hadRecords: boolean
   /** The log may have lost its end, and has not been compared with another since. */
   #isDoubted: boolean
   /** The replica was elected uncleanly, and its log has not been compared with another since. */
   #isUnclean = false
   readonly #openedAtMs: number
-  /** The witnesses of the last leadership, until the replica follows a leader that answers. */
+  /** The replicas that had yet to confirm this log when the last leadership ended. Cleared after a successful fetch as a follower. */
   #witnesses: Witnesses | undefined
   #waitForWitness: Timer | undefined
-  /** The witnesses of this leadership that have a longer log, and how far the hand-over to each has got. */
+  /** The followers that turned out to have a longer log than this leader, with the state of the leadership transfer to each. */
   readonly #successors = new Map<number, 'fenced' | 'requested' | 'refused'>()
   #search: LongestLogSearch | undefined
 
@@ -36,25 +37,28 @@ export class LogComparison {
     this.#openedAtMs = world.clock.now()
   }
 
-  /** The replica leads, and must not serve clients yet. */
+  /** True while this leader must not serve clients, because its log has not been compared yet. */
   get isPending(): boolean {
     return this.#waitForWitness !== undefined || this.#search !== undefined
   }
 
-  /** Set while it must not serve followers either. */
+  /** The running search for the most complete log, if any. During a search, followers get no records either. */
   get search(): LongestLogSearch | undefined {
     return this.#search
   }
 
-  /** The next leader epoch needs a search. @param o  isAutomatic: the topic elects uncleanly without an operator */
+  /**
+   * Records that this replica was elected from outside the ISR and ELR, so it must look for a more complete log before it serves.
+   * @param o.isAutomatic  true if the topic has unclean.leader.election.enable
+   */
   elected(reason: SearchReason, o: { readonly isAutomatic: boolean }): void {
-    // When a whole cluster starts, the first broker that serves is elected, and the others follow in a moment.
+    // When a whole cluster starts, the first broker to come up wins the unclean election. So also wait for brokers that are still fenced.
     const isStarting = o.isAutomatic && !this.#hadRole && this.#world.clock.now() < this.#openedAtMs + COMPARISON_MS
     this.#isDoubted ||= reason === 'doubted' || isStarting
     this.#isUnclean ||= reason === 'unclean'
   }
 
-  /** For the leader epoch that is about to begin. */
+  /** The replicas that can confirm this log in the leader epoch that is about to begin; undefined if no confirmation is needed. */
   witnessesFor(state: PartitionImage): Witnesses | undefined {
     const { leader } = this.#replica
     if (this.#hadRole) return leader === undefined ? this.#witnesses : leader.witnesses
@@ -77,7 +81,7 @@ export class LogComparison {
     this.#waitForWitness = this.#search = undefined
   }
 
-  /** Another leader has accepted this log. */
+  /** Called after a successful fetch as a follower. The log matches the leader's, so it needs no further comparison. */
   followed(): void {
     this.#hadRole = true
     this.#endDoubts()
@@ -89,7 +93,7 @@ export class LogComparison {
     this.#search?.review()
   }
 
-  /** A witness has compared its log with this one, or none did so in time. */
+  /** Stops holding clients back: another replica has confirmed this log, or the wait has timed out. */
   endWaitForWitness(): void {
     if (this.#waitForWitness === undefined) return
     this.#waitForWitness.cancel()
@@ -97,13 +101,16 @@ export class LogComparison {
     if (!this.isPending) this.#world.roleChanged(this.#replica)
   }
 
-  /** True while no witness has confirmed this log, if the follower is one or a stand-in. */
+  /**
+   * True if this follower may take over when it has a longer log. That holds for the replicas in `leader.witnesses` while this log is
+   * unconfirmed, unless the controller has refused the transfer.
+   */
   mayYieldTo(followerId: number): boolean {
     const { brokerIds = [], standIns } = this.#replica.leader?.witnesses ?? {}
     return [...brokerIds, ...(standIns?.brokerIds ?? [])].includes(followerId) && this.#successors.get(followerId) !== 'refused'
   }
 
-  /** Hands the leadership to a witness with a longer log, as soon as its broker serves. That loses nothing, whichever log is complete. */
+  /** Transfers the leadership to a follower whose log extends this one, as soon as its broker is unfenced. No record is lost by that. */
   yieldTo(brokerId: number): void {
     const replica = this.#replica
     const { leader } = replica
@@ -129,7 +136,7 @@ export class LogComparison {
       return
     }
     const { log } = this.#replica
-    // This replica is the ISR now. After a restart it would be elected again, and that election would look clean.
+    // Persist that the comparison is still due. This replica is in the ISR now, so after a restart its election would look clean.
     log.markUncompared(true)
     const found = (id: number | undefined) => void this.#endSearch(leader, id)
     const reason = this.#isUnclean ? 'unclean' : 'doubted'

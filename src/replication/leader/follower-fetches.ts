@@ -1,5 +1,5 @@
-// Answers the fetch requests of followers: Kafka's Fetch over the internal listener, with one session for each follower. The rules of a
-// session are in follower-session.ts: this file passes them requests and the events of logs, reads the records, and sends the answers.
+// Serves the fetch requests of followers: Kafka's Fetch over the internal listener, with one fetch session per follower. The logic is in
+// follower-session.ts. This file does the I/O: it delivers requests and log events, reads the records, and sends the responses.
 import type { Env, Timer } from '../../env/env.ts'
 import { ReadMemory } from '../../limits/read-memory.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
@@ -50,7 +50,7 @@ interface Options {
 }
 
 export class FollowerFetches {
-  /** By the follower's node id. A pace outlasts sessions, because a bad link ends them. */
+  /** The fetch timing of each follower, by node id. It is kept across sessions, because a bad link often ends the session. */
   readonly paces = new Map<number, FollowerPace>()
   readonly #env: Env
   readonly #o: Options
@@ -76,7 +76,11 @@ export class FollowerFetches {
     }
   }
 
-  /** @throws ProtocolError the sender is no follower of ours · KafkaError NOT_LEADER_OR_FOLLOWER nothing is led here any more */
+  /**
+   * Handles one fetch request of a follower.
+   * @throws ProtocolError if the request is malformed, or its replica id is not the sender's
+   * @throws KafkaError NOT_LEADER_OR_FOLLOWER if this broker is shutting down
+   */
   async handle(payload: Buffer, peer: FollowerPeer): Promise<FollowerResponse> {
     if (this.#closed) throw new KafkaError(NOT_LEADER_OR_FOLLOWER, 'The broker is closing')
     if (payload.length < 2 || payload.readInt16BE(0) !== FOLLOWER_FETCH_VERSION) throw new ProtocolError('a fetch of an unknown version')
@@ -96,17 +100,17 @@ export class FollowerFetches {
     }
   }
 
-  /** The metadata log moved: partitions that were not led here may be now, or never will be. */
+  /** Called after a metadata change. Rechecks the partitions that followers requested before this broker was their leader. */
   imageMoved(): void {
     for (const session of this.#sessions.values()) session.step({ type: 'metadataMoved' })
   }
 
-  /** A log was opened. A follower that asked for it before is answered when this broker leads the partition. */
+  /** Called when a log has been opened. Sessions that already requested the partition start to watch its replica. */
   opened(topicId: Uuid, partition: number): void {
     for (const session of this.#sessions.values()) session.step({ type: 'opened', topicId, partition })
   }
 
-  /** Answers the requests that wait, and refuses all later ones. */
+  /** Completes the parked requests, and refuses all later ones. */
   close(): void {
     this.#closed = true
     for (const session of this.#sessions.values()) session.step({ type: 'released' })
@@ -133,11 +137,11 @@ export class FollowerFetches {
   }
 }
 
-/** A request that has no answer yet. */
+/** A request that has no response yet. */
 interface Reply {
   readonly resolve: (response: FollowerResponse) => void
   readonly reject: (error: unknown) => void
-  /** Hold the memory of the records that were read for it. */
+  /** References to the buffers of the records in the response. They are released when it has been sent. */
   readonly bufferRefs: Releasable[]
 }
 
@@ -147,7 +151,7 @@ class Session {
   readonly #memory: ReadMemory
   readonly #replicaOf: Options['replicaOf']
   readonly #watches = new Map<FetchedPartition, Watch>()
-  /** By the number of the request. */
+  /** The requests that await a response, by sequence number. */
   readonly #replies = new Map<number, Reply>()
   /** Events that came while another one was being processed. */
   readonly #events: SessionEvent[] = []
@@ -163,7 +167,7 @@ class Session {
     this.#replicaOf = o.replicaOf
   }
 
-  /** The request before this one is answered first, about the partitions as it named them. */
+  /** Handles a request. A parked earlier request is completed first, before the new fetch offsets are applied. */
   handle(request: FetchRequest): Promise<FollowerResponse> {
     this.step({ type: 'released' })
     this.step({ type: 'requested', forgotten: request.forgottenTopicsData })
@@ -183,7 +187,7 @@ class Session {
     this.step({ type: 'closed' })
   }
 
-  /** One event after the other, without recursion: an answer may hold thousands of partitions. */
+  /** Processes events from a queue. Recursion could overflow the stack, because a response may have thousands of partitions. */
   step(event: SessionEvent): void {
     this.#events.push(event)
     if (this.#isStepping) return
@@ -262,7 +266,7 @@ class Session {
       if (error instanceof KafkaError) done(error.code)
       else reject(error)
     }
-    // The records have left the disk since the position was judged.
+    // Local retention has deleted these records since the fetch offset was validated. They are now only in tiered storage.
     if (position.fetchOffset >= log.logStartOffset && position.fetchOffset < log.localStartOffset) {
       done(OFFSET_MOVED_TO_TIERED_STORAGE)
       return

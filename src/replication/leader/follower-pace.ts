@@ -1,15 +1,15 @@
-// How the fetch requests of one follower come, for all its partitions together. A follower that goes on fetching is slow, not gone, and
-// may lag for longer than replica.lag.time.max.ms (lag.ts).
+// Measures the timing of one follower's fetch requests, across all its partitions. A follower that keeps fetching is slow rather than dead,
+// and may lag for longer than replica.lag.time.max.ms (lag.ts).
 
-/** The shortest of this many round trips counts: a longer one may include a pause of either process. */
+/** The round-trip time is the minimum of this many samples, because a single sample may include a process pause. */
 const KEPT_ROUND_TRIPS = 8
 
 export interface FollowerPace {
-  /** Requests that wait for an answer. */
+  /** Number of the follower's requests that await a response. */
   waitingCount: number
-  /** Time of the last answer; undefined before the first. */
+  /** Time of the last response; undefined before the first. */
   lastResponseMs: number | undefined
-  /** Times from an answer to the next request, the oldest first. */
+  /** Times from a response to the next request, the oldest first. */
   readonly roundTripsMs: number[]
 }
 
@@ -27,12 +27,12 @@ export function noteResponse(pace: FollowerPace, now: number): void {
   pace.lastResponseMs = now
 }
 
-/** The time for which the follower could have fetched, and has not. */
+/** Milliseconds for which the leader has been waiting for the follower's next request; 0 while a request is parked. */
 export function silentMsOf({ waitingCount, lastResponseMs = Number.NEGATIVE_INFINITY }: FollowerPace, now: number): number {
   return waitingCount > 0 ? 0 : now - lastResponseMs
 }
 
-/** 0 until enough round trips are known. */
+/** The shortest recent round trip to the follower; 0 until there are enough samples. */
 export function roundTripMsOf({ roundTripsMs }: FollowerPace): number {
   return roundTripsMs.length < KEPT_ROUND_TRIPS ? 0 : Math.min(...roundTripsMs)
 }

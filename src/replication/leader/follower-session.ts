@@ -1,16 +1,14 @@
-// The leader's side of the fetch protocol: the session of one follower, which partitions have something to tell it, and what an answer
-// contains. The counterpart is ../follower/follower.ts. The functions here do no I/O: follower-fetches.ts passes them events and performs
-// their effects.
-// Facts: KIP-227 (sessions), KIP-279, KIP-320, KIP-595 (divergence in the answer), KIP-73 (throttle);
-// kafka.server.ReplicaManager.readFromLog.
+// The leader's side of the fetch protocol: one follower's fetch session, and the contents of each response. The counterpart is
+// ../follower/follower.ts. There is no I/O here: follower-fetches.ts delivers the events and performs the effects.
+// Sources: KIP-227 (sessions), KIP-279, KIP-320, KIP-595 (diverging epoch), KIP-73 (throttle); kafka.server.ReplicaManager.readFromLog.
 //
-// Where we differ from Kafka:
-// - A session knows which of its partitions have something to tell, so idle partitions cost nothing.
+// Differences from Kafka:
+// - A session tracks which partitions have changed, so idle partitions cost nothing.
 // - A follower reads up to the written offset, whether flushed or not.
-// - The follower's next request makes the leader answer the one that waits.
-// - A partition that is not led here *yet* is left out of the answers until it is.
-// - While a follower catches up, partitions that lack little do not wait for their turn behind those that lack much.
-// - An error comes with the log start offset, which the follower of an OFFSET_OUT_OF_RANGE needs.
+// - A new request from the follower completes its parked request.
+// - If this broker is not the leader of a partition *yet*, responses omit the partition instead of returning an error.
+// - While a follower catches up, partitions with a small lag are served before those with a large lag.
+// - An error comes with the log start offset, which the follower needs after OFFSET_OUT_OF_RANGE.
 import { type Fetch, nextSessionEpoch } from '../../protocol/api/01-fetch.ts'
 import {
   FENCED_LEADER_EPOCH,
@@ -27,17 +25,17 @@ import type { LogComparison } from './comparison.ts'
 
 export type FetchRequest = RequestOf<typeof Fetch>
 export type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
-/** Where the follower's log ends, and under which epochs. */
+/** One partition's entry in a fetch request: fetch offset, last fetched epoch and current leader epoch. */
 type FetchPosition = FetchRequest['topics'][number]['partitions'][number]
 
 /**
- * An answer ends with the partition that reaches this size, even if the follower would take more: memory for answers of this size is reused
- * there (src/util/buffer-pool.ts), and is still in the processor's caches when it is. A follower gets one answer in a round trip, so one
- * that is far away needs larger ones: it raises `replica.fetch.max.bytes`, and that size counts instead.
+ * Size limit of a response, even if the request allows more. The follower reuses buffers of this size (src/util/buffer-pool.ts), and they
+ * fit in its CPU caches. A larger `replica.fetch.max.bytes` raises the limit. A distant follower needs that, because it gets only one
+ * response per round trip.
  */
 const RESPONSE_BYTES = 1024 * 1024
 
-/** This broker's copy of a partition, as the rules read it. They change it through effects only. */
+/** A read-only view of this broker's replica. The functions here change the replica only through effects. */
 export interface LedReplica {
   /** Undefined: this broker does not lead the partition. */
   readonly leader:
@@ -59,11 +57,11 @@ export interface LedReplica {
   }
 }
 
-/** The rest of the broker, as the rules read it. */
+/** The parts of the broker that a fetch session uses. */
 export interface SessionWorld {
   /** Undefined: the log is not open. */
   replicaOf(topicId: Uuid, partition: number): LedReplica | undefined
-  /** The partition's leader epoch in the metadata log, as far as it is applied here; undefined: no such partition. */
+  /** The partition's leader epoch in this broker's metadata; undefined if the partition is unknown. */
   leaderEpochOf(topicId: Uuid, partition: number): number | undefined
   isThrottled(topicId: Uuid, partition: number): boolean
   /** Shared by the sessions of all followers. */
@@ -71,10 +69,10 @@ export interface SessionWorld {
 }
 
 /**
- * The result of the partition's last fetch position.
- * - good: the follower holds the same records as this log below its fetch offset
- * - pending: the partition is not led here yet, as far as this broker knows
- * - a divergence, or an error
+ * The result of validating a partition's fetch position:
+ * - good: the follower's log matches this log below the fetch offset
+ * - pending: this broker cannot serve the partition yet, for example because it has not become the leader
+ * - the diverging epoch, or an error
  */
 type LogCheck =
   | 'good'
@@ -88,29 +86,29 @@ export interface FetchedPartition {
   readonly partition: number
   position: FetchPosition
   logCheck: LogCheck
-  /** The copy that the session watches. */
+  /** The local replica whose events the session receives; undefined if its log is not open. */
   replica: LedReplica | undefined
-  /** Number of the session's last request that named the partition. */
+  /** Sequence number of the last request that listed the partition. */
   listedIn: number
   /** The last high watermark that was sent to the follower in this leader epoch; -1: none, or an error was sent since. */
   sentHighWatermark: number
   sentLogStartOffset: number
-  /** At the last good fetch: whether the follower had everything that was written, and the log's count of written bytes. */
+  /** True if the last valid fetch was at the end of the written log. `writtenBytesAtFetch` is the log's `totalWrittenBytes` then. */
   isAtEnd: boolean
   writtenBytesAtFetch: number
 }
 
-/** An answer whose records are being read. */
+/** A response whose records are being read. */
 export interface PendingResponse {
   readonly request: number
   readonly maxBytes: number
   totalBytes: number
-  /** The partitions that had something to tell when the answer was begun, and how many of them are done. */
+  /** The partitions that were ready when this response was started. The first `doneCount` of them have been handled. */
   readonly candidates: readonly FetchedPartition[]
   doneCount: number
-  /** Bytes that the first candidate must leave for the others. */
+  /** Bytes of the response that the first partition may not use, so that the others also get records. */
   readonly reservedBytes: number
-  /** The records that are being read count against the throttle. */
+  /** True if the current read counts against the replication throttle. */
   isThrottled: boolean
   readonly partitions: Map<FetchedPartition, PartitionResponse>
 }
@@ -118,23 +116,23 @@ export interface PendingResponse {
 export interface FollowerSession {
   readonly id: number
   readonly followerId: number
-  /** The epoch of the follower's registration. */
+  /** The follower's broker epoch. */
   readonly brokerEpoch: number
   readonly world: SessionWorld
   /** The session epoch that the next request must have. */
   nextEpoch: number
   requestCount: number
   readonly partitions: Map<string, FetchedPartition>
-  /** Partitions that have records, or something that the follower must hear now. */
+  /** Partitions with something to send now: records, an error, or the first response of a leader epoch. */
   readonly ready: Set<FetchedPartition>
-  /** Partitions in which only the high watermark or the log start offset has changed. They go with the next answer. */
+  /** Partitions in which only the high watermark or the log start offset has changed. They go with the next response. */
   readonly stale: Set<FetchedPartition>
   readonly pending: Set<FetchedPartition>
-  /** Partitions that would get more records than the throttle allows. */
+  /** Partitions that are waiting for the replication throttle. */
   readonly throttled: Set<FetchedPartition>
-  /** Partitions whose in-sync set has changed, and lacks the follower. Its next request counts as a fetch of them, named or not. */
+  /** Partitions whose new ISR does not include the follower. Its next request counts as a fetch of them, even if it does not list them. */
   readonly outOfSync: Set<FetchedPartition>
-  /** The request that waits for something to tell. */
+  /** The size limits of the parked request; undefined if no request is parked. */
   waiting: { readonly minBytes: number; readonly maxBytes: number } | undefined
   isTurnAwaited: boolean
   isThrottleTimerSet: boolean
@@ -142,31 +140,31 @@ export interface FollowerSession {
 }
 
 export type SessionEvent =
-  /** The next request has arrived, or the broker closes: the waiting request is answered with what there is. */
+  /** Completes the parked request now, because the next request has arrived or the broker is shutting down. */
   | { readonly type: 'released' }
-  /** The next request begins, with the partitions that it removes. */
+  /** A new request has arrived. `forgotten` are the partitions that it removes from the session. */
   | { readonly type: 'requested'; readonly forgotten: FetchRequest['forgottenTopicsData'] }
-  /** The request adds or moves a partition. */
+  /** The request lists a partition, to add it to the session or to update its fetch offset. */
   | { readonly type: 'listed'; readonly topicId: Uuid; readonly position: FetchPosition }
-  /** The request is complete, and wants its answer. */
+  /** All partitions of the request have been delivered. The session now responds, or parks the request. */
   | { readonly type: 'requestEnded'; readonly maxWaitMs: number; readonly minBytes: number; readonly maxBytes: number }
-  /** All events that came together have been passed in. */
+  /** The turn of the event loop has ended, so all changes from that turn can go into one response. */
   | { readonly type: 'turnEnded' }
   | { readonly type: 'waited' }
   | { readonly type: 'throttleEnded' }
-  /** The leader's rules took note of a good fetch, or rejected it because of a newer registration of the follower. */
+  /** The result of `recordFetch`. `isAccepted` is false if the follower's broker epoch is stale. */
   | { readonly type: 'fetchRecorded'; readonly partition: FetchedPartition; readonly isAccepted: boolean }
   | {
       readonly type: 'read'
       readonly response: PendingResponse
       readonly partition: FetchedPartition
-      /** As they were when the read was begun. */
+      /** The fetch position and the replica at the start of the read. Both may have changed since. */
       readonly position: FetchPosition
       readonly replica: LedReplica
-      /** An error code instead of records. */
+      /** The records, or an error code. */
       readonly result: readonly Buffer[] | number
     }
-  /** The metadata log moved: pending partitions may be led here now, or never will be. */
+  /** The metadata has changed, so the pending partitions must be validated again. */
   | { readonly type: 'metadataMoved' }
   /** The log of a partition was opened. */
   | { readonly type: 'opened'; readonly topicId: Uuid; readonly partition: number }
@@ -176,28 +174,28 @@ export type SessionEvent =
   | { readonly type: 'logStartMoved'; readonly partition: FetchedPartition }
   /** The leadership began or ended. */
   | { readonly type: 'roleChanged'; readonly partition: FetchedPartition }
-  /** The leader knows of another set of replicas. */
+  /** The partition's replica set or ISR may have changed. */
   | { readonly type: 'replicasChanged'; readonly partition: FetchedPartition }
   | { readonly type: 'closed' }
 
 export type SessionEffect =
-  /** `turnEnded` is due when the present events have been passed in. */
+  /** Deliver `turnEnded` at the end of this turn of the event loop. */
   | { readonly type: 'awaitTurn' }
-  /** `waited` is due after this time, unless `endWait` comes first. */
+  /** Deliver `waited` after `ms`, unless `endWait` cancels the timer. */
   | { readonly type: 'wait'; readonly ms: number }
   | { readonly type: 'endWait' }
-  /** `held` is due after this time. */
+  /** Deliver `throttleEnded` after `ms`. */
   | { readonly type: 'throttle'; readonly ms: number }
-  /** The events of this partition's copy are wanted from now on, instead of those of an earlier copy. */
+  /** Subscribe the session to the events of the partition's current replica. */
   | { readonly type: 'watch'; readonly partition: FetchedPartition }
   | { readonly type: 'unwatch'; readonly partition: FetchedPartition }
-  /** The leader's rules are to hear of a good fetch; `noted` is due. */
+  /** Pass a valid fetch to the leader's ISR logic (leader.ts), and deliver the result as `fetchRecorded`. */
   | { readonly type: 'recordFetch'; readonly partition: FetchedPartition }
-  /** The follower is to lead. Its fetch waits until the leadership ends, or the controller refuses. */
+  /** Transfer the leadership to this follower, which has a longer log. Its fetch waits until that is done or the controller refuses. */
   | { readonly type: 'yield'; readonly partition: FetchedPartition }
-  /** The search is to hear where the follower's log ends. Its fetch waits until the search is over. */
+  /** Pass the follower's log end to the search for the most complete log (longest-log.ts). Its fetch waits until the search ends. */
   | { readonly type: 'reportLogEnd'; readonly partition: FetchedPartition }
-  /** `read` is due. @param minOneBatch  the first batch is read even if it is larger */
+  /** Read records, and deliver them in a `read` event. With `minOneBatch`, the first batch is read even if it exceeds `maxBytes`. */
   | {
       readonly type: 'read'
       readonly response: PendingResponse
@@ -318,7 +316,7 @@ function partitionAt(session: FollowerSession, topicId: Uuid, position: FetchPos
   const key = keyOf({ topicId, partition: position.partition })
   const known = session.partitions.get(key)
   if (known !== undefined) {
-    // The follower must hear that a fetch of a new epoch was good: it promises nothing before.
+    // Force a response in a new leader epoch. The follower acknowledges nothing until a response confirms that its log matches.
     if (position.currentLeaderEpoch !== known.position.currentLeaderEpoch) known.sentHighWatermark = -1
     known.position = position
     return known
@@ -353,7 +351,7 @@ function unwatch({ effects }: Step, partition: FetchedPartition): void {
   partition.replica = undefined
 }
 
-/** Compares the follower's position with the log: its leader epoch, where the logs diverge, the log's bounds. */
+/** Validates the follower's fetch position: its leader epoch, whether the logs diverge, and whether the offset is in range. */
 function validate(at: Step, partition: FetchedPartition): void {
   const { session, effects } = at
   const { topicId, position } = partition
@@ -369,13 +367,14 @@ function validate(at: Step, partition: FetchedPartition): void {
     effects.push({ type: 'reportLogEnd', partition })
   } else if (logCheck === 'good') effects.push({ type: 'recordFetch', partition })
   else if (hasMore(partition, logCheck) && replica?.comparison?.mayYieldTo(session.followerId) === true) {
-    // The follower would cut these records. They may be acknowledged, although it crashed before it stored that high watermark.
+    // The follower has more records than this restarted leader, so let it lead instead of truncating them. They may be committed, even if
+    // the follower crashed before it stored that high watermark.
     setLogCheck(at, partition, 'pending')
     effects.push({ type: 'yield', partition })
   } else setLogCheck(at, partition, logCheck)
 }
 
-/** True if the follower's log goes on after the end of this one. */
+/** True if the follower's log continues beyond the end of the leader's log. */
 function hasMore({ replica, position }: FetchedPartition, logCheck: LogCheck): boolean {
   const divergesAt = typeof logCheck === 'object' && 'endOffset' in logCheck ? logCheck.endOffset : -1
   return divergesAt === replica?.log.logEndOffset && position.fetchOffset > divergesAt
@@ -385,7 +384,7 @@ function checkLog({ world, followerId }: FollowerSession, { topicId, position, r
   const { currentLeaderEpoch, lastFetchedEpoch, fetchOffset } = position
   const leader = replica?.leader
   if (replica === undefined || leader === undefined || currentLeaderEpoch > leader.leaderEpoch) {
-    // A follower that knows as much of the metadata log as this broker, or more, waits until this broker leads.
+    // This broker does not lead that epoch. A follower with an outdated epoch gets an error. Any other waits for this broker to catch up.
     const leaderEpoch = world.leaderEpochOf(topicId, position.partition)
     const isBehind = leaderEpoch !== undefined && currentLeaderEpoch < leaderEpoch
     return isBehind ? { errorCode: NOT_LEADER_OR_FOLLOWER, logStartOffset: -1 } : 'pending'
@@ -401,7 +400,8 @@ function checkLog({ world, followerId }: FollowerSession, { topicId, position, r
   if (fetchOffset < log.logStartOffset || fetchOffset > log.logEndOffset) return refused(OFFSET_OUT_OF_RANGE)
   if (fetchOffset < log.localStartOffset) return refused(OFFSET_MOVED_TO_TIERED_STORAGE)
   if (leader.followers.has(followerId)) return 'good'
-  // The leader has not heard yet that this broker is a replica. If it was one, it may return with another log, and must ask anew.
+  // The follower is not in the replica set. If it is new, wait for the metadata. If it was just removed, return an error: it may be added
+  // again with a different log, so its fetch position must not be reused.
   return logCheck === 'good' ? refused(NOT_LEADER_OR_FOLLOWER) : 'pending'
 }
 
@@ -437,21 +437,21 @@ function hasNewOffsets({ replica, sentHighWatermark, sentLogStartOffset }: Fetch
 }
 
 function makeReady({ session, effects }: Step, partition: FetchedPartition): void {
-  // Only records are held back. An error, and the first answer of an epoch, are sent at once.
+  // The throttle delays only records. An error, and the first response of a leader epoch, are sent at once.
   if (session.throttled.has(partition) && partition.logCheck === 'good' && partition.sentHighWatermark >= 0) return
   session.ready.add(partition)
   if (session.waiting === undefined || session.isTurnAwaited) return
-  // Events that come together go into one answer.
+  // Wait for the end of this turn of the event loop, so that several changes share one response.
   session.isTurnAwaited = true
   effects.push({ type: 'awaitTurn' })
 }
 
 // --------------------------------------------------------------------------------------------------------------------------------- waiting
 
-/** The answer to the first request is never delayed: it brings the session's id, without which the follower cannot go on. */
+/** Responds, or parks the request. A session's first request is never parked, because the follower needs the session id to continue. */
 function respondOrPark(at: Step, { maxWaitMs, minBytes, maxBytes }: Extract<SessionEvent, { type: 'requestEnded' }>): void {
   const { session, effects } = at
-  // A follower names only the partitions in which it has moved, so it would never name an idle one again.
+  // An incremental fetch omits idle partitions. Count it as a fetch of them anyway, or the follower could never rejoin their ISR.
   for (const partition of session.outOfSync) if (partition.logCheck === 'good' && !hasRecords(partition)) validate(at, partition)
   session.outOfSync.clear()
   if (session.requestCount === 1 || maxWaitMs <= 0) {
@@ -480,19 +480,20 @@ function isReadyToRespond({ waiting, ready }: FollowerSession): boolean {
   return bytes >= waiting.minBytes
 }
 
-/** Bytes written since the follower's fetch; infinite if it must hear something now. */
+/** The bytes that count towards `minBytes`: those written since the follower's fetch, or Infinity if the response must not wait. */
 function availableBytes({ logCheck, replica, sentHighWatermark, isAtEnd, writtenBytesAtFetch }: FetchedPartition): number {
   if (replica === undefined || logCheck !== 'good' || sentHighWatermark < 0 || !isAtEnd) return Number.POSITIVE_INFINITY
   return replica.log.totalWrittenBytes - writtenBytesAtFetch
 }
 
-// --------------------------------------------------------------------------------------------------------------------------------- answers
+// ------------------------------------------------------------------------------------------------------------------------------- responses
 
 function beginResponse(at: Step, maxBytes: number): void {
   const { requestCount: request, ready, followerId } = at.session
   const candidates = [...ready]
   const responseBytes = Math.min(maxBytes, Math.max(RESPONSE_BYTES, candidates[0]?.position.partitionMaxBytes ?? 0))
-  // The partition whose turn it is stays first, so that none starves. Writes may be waiting until the others are in sync.
+  // While the follower catches up, serve the partitions with the smallest lag first, because writes may wait for them to rejoin the ISR.
+  // The partition that has waited longest keeps the first place, so that none starves.
   const isCatchingUp = candidates.length > 1 && candidates.some(({ replica }) => replica?.leader?.isr.includes(followerId) === false)
   fill(at, {
     request,
@@ -511,7 +512,7 @@ function lagOf({ position, replica }: FetchedPartition): number {
   return (replica?.log.writtenOffset ?? 0) - position.fetchOffset
 }
 
-/** Goes on until records must be read, or the answer is complete. */
+/** Adds partitions to the response until one needs a read; the `read` event then resumes here. Sends the response when it is complete. */
 function fill(at: Step, response: PendingResponse): void {
   const { session, effects } = at
   const { throttle } = session.world
@@ -539,8 +540,8 @@ function fill(at: Step, response: PendingResponse): void {
 }
 
 /**
- * While the disk is read, the next request may arrive. Partitions that it names are left to its own answer: the follower ignores older
- * answers about them, and a change that was sent once is not repeated.
+ * False if a newer request has listed the partition while this response was being read from disk. The partition then belongs in the newer
+ * response. The follower would ignore it in this one, and the leader sends each change only once.
  */
 function belongsTo({ listedIn }: FetchedPartition, { request }: PendingResponse): boolean {
   return listedIn <= request
@@ -562,10 +563,10 @@ function takeRead({ session }: Step, { response, partition, position, replica, r
     if (!session.isClosed) response.partitions.set(partition, refusal)
     return
   }
-  // Meanwhile the follower may have asked for something else, or for nothing any more, or the leadership may be over.
+  // Drop the result if, during the read, the follower has moved or removed the partition, or the leadership has ended.
   if (partition.position !== position || partition.replica !== replica || partition.logCheck !== 'good' || replica.leader === undefined)
     return
-  // The next batch did not fit into this answer.
+  // The next batch did not fit into this response.
   if (result.length === 0 && hasRecords(partition)) return
   session.ready.delete(partition)
   response.partitions.set(partition, responseWith(partition, result))
@@ -575,7 +576,7 @@ function takeRead({ session }: Step, { response, partition, position, replica, r
   response.totalBytes += bytes
 }
 
-/** The follower is behind and not in the in-sync set, and its topic names it as one to slow down. */
+/** True if the replication throttle applies: the follower is behind and out of the ISR, and the topic lists this replica as throttled. */
 function isThrottled({ world, followerId }: FollowerSession, partition: FetchedPartition): boolean {
   const leader = partition.replica?.leader
   if (leader === undefined || leader.isr.includes(followerId) || !hasRecords(partition)) return false

@@ -1,8 +1,9 @@
-// Sends the in-sync sets that leaders of this broker propose to the controller. All proposals of one turn go into one request.
-// Each partition is in one request at a time. Unlike in Kafka, other partitions do not wait for it: on slow disks it takes seconds.
-// An answer can only say that a proposal was refused: a change that was made arrives with the metadata log.
-// Until one of the two happens the proposal may be in force, and it is repeated.
-// Facts: kafka.server.AlterPartitionManager, kafka.cluster.Partition.handleAlterPartitionError.
+// Sends this broker's proposed ISR changes to the controller (AlterPartition).
+// - All proposals of one turn of the event loop share a request.
+// - A partition is in one request at a time. Unlike in Kafka, several requests may be in flight, because one takes seconds on slow disks.
+// - Only a refusal is taken from the response. An accepted change takes effect when it arrives in the metadata log.
+// - Until then the outcome is unknown, and the proposal is retried.
+// Sources: kafka.server.AlterPartitionManager, kafka.cluster.Partition.handleAlterPartitionError.
 
 import type { Env, Timer } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
@@ -21,19 +22,19 @@ interface Proposal extends ProposeIsr {
 const FIRST_RETRY_MS = 50
 const LAST_RETRY_MS = 1000
 const MAX_REQUESTS = 3
-/** With these errors the controller says that it knows the partition epoch and has not made the change. */
+/** The errors that prove that the controller has not made the change. After any other error, the outcome is unknown. */
 const REFUSALS: ReadonlySet<number> = new Set([INELIGIBLE_REPLICA, OPERATION_NOT_ATTEMPTED, INVALID_REQUEST])
 
 export class IsrProposals {
   readonly #env: Env
   readonly #world: ReplicationWorld
   readonly #self: () => IsrMember
-  /** Proposals that are neither refused nor overtaken by the metadata log, as far as this broker knows. */
+  /** The pending proposals: the controller has not refused them, and no newer partition state has arrived in the metadata log. */
   readonly #open = new Map<LocalReplica, Proposal>()
-  /** Replicas whose proposals the next request contains. */
+  /** The replicas whose proposals go into the next request. */
   readonly #unsent = new Set<LocalReplica>()
   readonly #sending: OncePerTurn
-  /** The replicas of each request that is under way. */
+  /** The replicas of each request that is in flight. */
   readonly #inFlight = new Set<readonly LocalReplica[]>()
   readonly #retryPause = new GrowingPause({ firstMs: FIRST_RETRY_MS, longestMs: LAST_RETRY_MS })
   #timer: Timer | undefined
@@ -80,7 +81,7 @@ export class IsrProposals {
     )
   }
 
-  /** A proposal also ends, without a call to this class, when the metadata log changes the partition or the leadership ends. */
+  /** True if the replica's proposal is still pending. Removes it if the partition epoch or the leadership has changed meanwhile. */
   #isOpen(replica: LocalReplica): boolean {
     const proposal = this.#open.get(replica)
     const { leader } = replica
@@ -128,7 +129,7 @@ export class IsrProposals {
     if (this.#unsent.size > 0) this.#sendSoon()
   }
 
-  /** Repeats the proposals that are still open after this time. */
+  /** Resends the proposals that are still pending after `delayMs`. */
   #retryIn(delayMs: number): void {
     this.#timer?.cancel()
     this.#timer = undefined

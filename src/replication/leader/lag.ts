@@ -1,30 +1,36 @@
-// How long a member of the in-sync set may lack records. Kafka has one limit, replica.lag.time.max.ms. Here that is the lower bound:
-// - The limit grows while the follower, or this node, is late again and again (src/env/lateness.ts).
-// - A follower that goes on fetching also gets the time that its distance and this node's disk need.
-// - It gets neither if the controller has found that its broker has stalled.
-// - If the partition takes no writes without it, such a follower gets Kafka's default of 30 s. Slow writes are better than none.
-// - So does one that has not begun to follow this partition, while no write waits. It may have thousands of other logs to open first.
+// Decides how long a follower may lag before it is removed from the ISR. In Kafka the limit is replica.lag.time.max.ms. Here that setting
+// is only the minimum:
+// - The limit grows while the follower or this node is repeatedly late (src/env/lateness.ts).
+// - A follower that keeps fetching gets extra time for its network latency and for this node's flushes.
+// - Neither extension applies if the controller reports the follower's broker as stalled.
+//
+// A follower that keeps fetching gets Kafka's default of 30 s in two cases:
+// - The ISR would fall below min.insync.replicas without it. Slow writes are better than none.
+// - It has not fetched this partition yet, and no write waits for it. It may have thousands of other logs to open first.
 import { type Lateness, repeatedDelayMs, stretched } from '../../env/lateness.ts'
 import { type FollowerPace, roundTripMsOf, silentMsOf } from './follower-pace.ts'
 
 /** A follower that goes on fetching may lag for at most this long, unless replica.lag.time.max.ms is longer. It is Kafka's default. */
 const LONGEST_LAG_MS = 30_000
-/** It may lag by this many of its round trips. It copies 1 MiB in each, and producers can have far more under way. */
+/** Extra lag allowed, in round trips of the follower. It fetches 1 MiB per round trip, and producers can have far more in flight. */
 const LAG_ROUND_TRIPS = 200
-/** And by this many flushes of the leader: a lag spans two goals, and each waits for up to two flushes on either side. */
+/**
+ * Extra lag allowed, in flush times of the leader. Measured lag covers up to two catch-up rounds (`Follower.goalOffset`), and each round
+ * can wait for two flushes on the leader and two on the follower.
+ */
 const LAG_FLUSHES = 8
-/** If flushes take `leastMs` or longer, a follower that has failed stays out for this many of them, and `mostMs` at most. */
+/** If flushes take `leastMs` or longer, a failed follower stays out of the ISR for `flushes` flush times, but at most `mostMs`. */
 const PROBATION = { leastMs: 500, flushes: 10, mostMs: 20_000 }
 
-/** The times that this broker has measured. A missing one counts as 0, and a follower without a pace as silent. */
+/** Measurements that adjust the lag limit. A missing time counts as 0, and a follower that is not in `paces` counts as not fetching. */
 export interface Slowness {
-  /** The delay that repeats on this node. */
+  /** The recurring delay of this node's timers (src/env/lateness.ts). */
   readonly delayMs?: number
   /** The longest recent flush of this node. */
   readonly flushMs?: number
-  /** The brokers that have stalled, as the controller says. */
+  /** The brokers that the controller reports as stalled. */
   readonly stalledIds?: readonly number[]
-  /** By the broker id of the follower. */
+  /** The fetch timing of each follower, by broker id. */
   readonly paces?: ReadonlyMap<number, FollowerPace>
 }
 
@@ -45,11 +51,11 @@ interface Behind {
   readonly fetchOffset: number
 }
 
-/** `slow`: the follower lags for longer than it should, but it goes on fetching. */
+/** `in time`: stays in the ISR. `slow`: over the lag limit, and stays only if min.insync.replicas needs it. `given up`: is removed. */
 type Standing = 'in time' | 'slow' | 'given up'
 
 /**
- * Returns the members that stay in the in-sync set.
+ * Returns the members that stay in the ISR.
  * @param behindOf  returns undefined for a member that has all records
  */
 export function withoutLagging(
@@ -72,7 +78,7 @@ export function withoutLagging(
   return alive.length >= effectiveMinIsr ? alive : inTime
 }
 
-/** True if the follower should not rejoin yet: if it failed again, writes would wait for several slow flushes. */
+/** True if the follower failed too recently to rejoin the ISR. On slow disks, another failure would block writes for several flushes. */
 export function isOnProbation({ failedMs }: { readonly failedMs: number }, { flushMs = 0 }: Slowness, now: number): boolean {
   return flushMs >= PROBATION.leastMs && now < failedMs + Math.min(PROBATION.flushes * flushMs, PROBATION.mostMs)
 }

@@ -1,17 +1,16 @@
-// The leader's knowledge of a partition's replicas, and the rules that move its high watermark and its in-sync set.
-// Facts: KIP-101, KIP-279, KIP-320 (fetches are validated by epoch), KIP-497 (maximal ISR), KIP-903 (broker epochs in the ISR), KIP-966
+// The state of a partition's leader, and the rules that advance its high watermark and change its ISR.
+// Sources: KIP-101, KIP-279, KIP-320 (fetches are validated by epoch), KIP-497 (maximal ISR), KIP-903 (broker epochs in the ISR), KIP-966
 // (min ISR); kafka.cluster.Partition.
 //
-// Where we differ from Kafka:
-// - The *ackable* offset counts, not the appended one. It is the flushed offset by default, so acks=all means that all in-sync replicas
-//   have the record on disk.
-// - A follower reports its ackable offset in a promise, not with its fetches. A promise counts up to the last fetch offset that was
-//   validated in this epoch. The in-sync set shrinks and grows by these offsets.
+// Differences from Kafka:
+// - A replica's progress is its *ackable* offset, not its log end offset. By default that is the flushed offset, so acks=all means that all
+//   in-sync replicas have the record on disk.
+// - A follower reports that offset in a separate ack message, not in its fetches (`ackableOffsetOf`).
 // - A follower may lag for longer while it, or this node, is slow (lag.ts).
-// - A demoted broker joins only an in-sync set that needs it (src/metadata/decide/demotions.ts). So does one on probation (lag.ts).
-// - Nothing is acknowledged while the lease on this broker's registration is over.
-// - In-sync sets and configurations come from the metadata log only. The controller's answer to a proposal can only say that it was
-//   refused.
+// - A broker that was demoted for being slow (src/metadata/decide/demotions.ts), or has just failed (lag.ts), joins only an ISR that would
+//   otherwise be too small.
+// - The high watermark stops when this broker's lease expires. Heartbeats to the controller renew the lease.
+// - The ISR and the configuration change only through the metadata log. An AlterPartition response can only refuse a proposal.
 
 import { type Lateness, newLateness, noteLate } from '../../env/lateness.ts'
 import { leastIsrOf } from '../../metadata/decide/moves.ts'
@@ -23,7 +22,7 @@ import { isConfirmedByStandIn, type Witnesses } from './witnesses.ts'
 
 export interface LeaderReplica {
   readonly brokerId: number
-  /** The epoch of this broker's registration; proposals contain it. */
+  /** This broker's epoch, which is sent with ISR proposals. */
   readonly brokerEpoch: number
   readonly leaderEpoch: number
   /**
@@ -37,9 +36,9 @@ export interface LeaderReplica {
   partitionEpoch: number
   /** The committed in-sync replicas, the leader among them. */
   isr: readonly number[]
-  /** A proposal that is neither refused nor overtaken by the metadata log, so it may be in force. Nothing else is proposed meanwhile. */
+  /** The ISR that was proposed to the controller, while the outcome is unknown. Only one proposal can be pending. */
   proposedIsr: readonly number[] | undefined
-  /** Nothing is proposed before this time, because a proposal was refused. */
+  /** End of the back-off after a refused ISR proposal. */
   proposesFromMs: number
   /** min(min.insync.replicas, number of replicas). */
   effectiveMinIsr: number
@@ -51,44 +50,44 @@ export interface LeaderReplica {
   highWatermark: number
   /** All replicas but the leader, by broker id. */
   readonly followers: Map<number, Follower>
-  /** Set while this log may be an old copy. */
+  /** Set after a restart, until one of these replicas confirms that this log has lost no records (witnesses.ts). */
   witnesses: Witnesses | undefined
   lastTickMs: number
   /** The longest recent flush of this node, as of the last tick. */
   flushMs: number
   /** Bytes that the high watermark has passed since this leadership began. Parked fetches use it to count how much they could read. */
   visibleBytes: number
-  /** Appended batches, the oldest first. Those before `firstUnseen` are below the high watermark, and are removed from time to time. */
+  /** The sizes of appended batches, the oldest first. Those before index `firstUnseen` are already counted in `visibleBytes`. */
   readonly unseen: { readonly endOffset: number; readonly sizeBytes: number }[]
   firstUnseen: number
 }
 
-/** The leader's knowledge of another replica. All progress is that of one registration, in this leader epoch. */
+/** The leader's view of one follower. Its progress is reset when the leader epoch or the follower's broker epoch changes. */
 export interface Follower {
-  /** The registration that the progress belongs to; -1: none so far. */
+  /** The follower's broker epoch under which this progress was reported; -1 if none yet. */
   brokerEpoch: number
   /** The broker epoch in the metadata log; -1: the broker is not registered. */
   registeredEpoch: number
   /** Registered and not fenced. */
   isLive: boolean
   isDemoted: boolean
-  /** The last time at which it was fenced, or was to leave the in-sync set. */
+  /** The last time at which the follower was fenced, or proposed for removal from the ISR. */
   failedMs: number
-  /** True if it has fetched since it last left the in-sync set. */
+  /** True if the follower has fetched since it last left the ISR. */
   hasFetched: boolean
-  /** Its ackable offset when it was last dropped for lagging; -1: it was not. */
+  /** The follower's durable offset when it was last removed from the ISR for lagging; -1 if it never was. */
   droppedAtOffset: number
   /** The offset of the last fetch without divergence; -1: none in this epoch. Below it the follower has the same records as the leader. */
   fetchOffset: number
-  /** The durable offset that the follower last promised. A promise may arrive before the fetch that it belongs to. */
+  /** The durable offset that the follower last acknowledged. It can be ahead of `fetchOffset`, because an ack can overtake a fetch. */
   acknowledgedOffset: number
   logStartOffset: number
   /** The last time at which the follower had all records. */
   caughtUpMs: number
-  /** When the follower reaches this offset, it has all records that existed at `goalMs`. */
+  /** The leader's log end offset at time `goalMs`. When the follower reaches it, `caughtUpMs` moves to `goalMs`, and a new goal is set. */
   goalOffset: number
   goalMs: number
-  /** How late it reached its goals. */
+  /** The follower's recent delays in reaching `goalOffset`. Repeated delays raise its lag limit. */
   readonly lateness: Lateness
 }
 
@@ -98,7 +97,7 @@ export interface BrokerState {
   /** -1: not registered. */
   readonly brokerEpoch: number
   readonly isLive: boolean
-  /** Demoted, and this partition can do without it. Missing: false. */
+  /** True if the controller has marked the broker as slow, and this partition does not depend on it. Default: false. */
   readonly isDemoted?: boolean
 }
 
@@ -107,12 +106,12 @@ export type ReplicaEvent =
   | { readonly type: 'ackable'; readonly endOffset: number }
   /** The disk is full, and records that were appended but not written are dropped. */
   | { readonly type: 'truncated'; readonly endOffset: number }
-  /** The fetch is validated: it has this leader epoch, lies within the log, and the logs do not diverge. */
+  /** A follower sent a valid fetch: it has this leader epoch, its offset is in range, and the logs do not diverge. */
   | { readonly type: 'followerFetched'; readonly follower: IsrMember; readonly fetchOffset: number; readonly logStartOffset: number }
   | { readonly type: 'followerAcked'; readonly follower: IsrMember; readonly leaderEpoch: number; readonly ackableOffset: number }
-  /** A witness that offers its records no longer keeps other replicas out of the in-sync set. */
+  /** A replica wants to hand over records before it fetches (`LocalReplica.offeredBy`). So ISR expansion must not wait for its fetch. */
   | { readonly type: 'recordsOffered'; readonly brokerId: number }
-  /** A witness or a stand-in has a longer log. */
+  /** A follower has a longer log than this leader, whose log is still unconfirmed after a restart (witnesses.ts). */
   | { readonly type: 'followerIsAhead' }
   | { readonly type: 'brokerChanged'; readonly broker: BrokerState }
   | {
@@ -126,7 +125,7 @@ export type ReplicaEvent =
   | { readonly type: 'isrRefused'; readonly partitionEpoch: number }
   | { readonly type: 'minIsrChanged'; readonly effectiveMinIsr: number }
   | { readonly type: 'leased'; readonly untilMs: number }
-  /** @param writtenOffset  followers can fetch up to here. Missing: the log end offset */
+  /** The periodic check for lagging followers. They can fetch up to `writtenOffset`, which defaults to the log end offset. */
   | ({ readonly type: 'tick'; readonly writtenOffset?: number } & Slowness)
 
 export type ReplicaEffect =
@@ -187,7 +186,7 @@ export function becomeLeader(
   }
   followReplicas(replica, o.replicas, now)
   advance(replica, now)
-  // The size of batches from earlier leaderships is unknown here. It counts as enough for every parked fetch.
+  // The size of records from earlier epochs is unknown. Assume a huge size, so that committing them wakes every parked fetch.
   if (replica.highWatermark < o.logEndOffset) replica.unseen.push({ endOffset: o.logEndOffset, sizeBytes: UNKNOWN_SIZE_BYTES })
   return replica
 }
@@ -222,7 +221,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       replica.partitionEpoch = event.partitionEpoch
       for (const [id, follower] of replica.followers) if (replica.isr.includes(id) && !event.isr.includes(id)) follower.hasFetched = false
       replica.isr = event.isr
-      // None of them counts any longer, so none is awaited.
+      // Stop waiting for other replicas to confirm this log once all of them have left the ISR and the ELR.
       if (replica.witnesses?.brokerIds.some(id => event.isr.includes(id) || event.elr.includes(id)) === false) replica.witnesses = undefined
       followReplicas(replica, event.replicas, now)
       return both(advance(replica, now), expand(replica, now))
@@ -241,7 +240,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       if (replica.witnesses?.brokerIds.includes(event.brokerId)) replica.witnesses = { ...replica.witnesses, awaitedUntilMs: now }
       return expand(replica, now)
     case 'followerIsAhead':
-      // This speaks for an old copy, so only a witness will do.
+      // This leader may well have lost records. From now on only a member of the ISR or ELR can confirm its log, not a lagging replica.
       if (replica.witnesses !== undefined) replica.witnesses = { ...replica.witnesses, standIns: undefined }
       return NOTHING
     case 'tick':
@@ -251,7 +250,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
   }
 }
 
-/** Whether an acks=all append may begin: the in-sync set is large enough, and the lease is not over. */
+/** Whether an acks=all append may begin: the ISR is large enough, and the lease is not over. */
 export function hasEnoughReplicas(replica: LeaderReplica, now: number): boolean {
   return replica.isr.length >= replica.effectiveMinIsr && now <= replica.leaseUntilMs
 }
@@ -262,8 +261,8 @@ export function knowsLatest(replica: LeaderReplica): boolean {
 }
 
 /**
- * The first time at which a follower for which writes wait has lagged for `lagTimeMaxMs`; Infinity if there is none. It may have just
- * passed, because a follower that fetches gets a little more time.
+ * The next time at which a follower that holds up writes reaches `lagTimeMaxMs`; Infinity if no write is waiting. The time may be slightly
+ * in the past, because a follower that keeps fetching gets a longer limit.
  */
 export function nextLagLimitMs({ followers, isr, highWatermark, logEndOffset, lagTimeMaxMs }: LeaderReplica, now: number): number {
   if (highWatermark === logEndOffset) return Number.POSITIVE_INFINITY
@@ -278,7 +277,7 @@ export function lowWatermark(replica: LeaderReplica, logStartOffset: number): nu
   return low
 }
 
-/** Bytes that were appended in this leadership above the high watermark, and that the follower has not fetched. 0 for any other broker. */
+/** The uncommitted bytes of this leader epoch that the follower has not fetched yet; 0 if the broker is not a follower. */
 export function bytesAheadOf({ followers, unseen, firstUnseen }: LeaderReplica, brokerId: number): number {
   const fetchOffset = followers.get(brokerId)?.fetchOffset ?? Number.POSITIVE_INFINITY
   let bytes = 0
@@ -287,7 +286,12 @@ export function bytesAheadOf({ followers, unseen, firstUnseen }: LeaderReplica, 
   return bytes
 }
 
-/** The end of the records that the follower has on disk and that are the same as the leader's. */
+/**
+ * The offset up to which the follower's log is both durable and known to match the leader's.
+ *
+ * Example: a follower that fetches at 10 and has acknowledged 7 counts as 7, because offsets 7 to 9 may not be flushed. If it then
+ * acknowledges 12 before its next fetch, it counts as 10, because only a fetch is checked for divergence.
+ */
 export function ackableOffsetOf({ fetchOffset, acknowledgedOffset }: Follower): number {
   return Math.min(fetchOffset, acknowledgedOffset)
 }
@@ -302,8 +306,12 @@ const NOTHING: readonly ReplicaEffect[] = []
 // ------------------------------------------------------------------------------------------------------------------------ high watermark
 
 /**
- * Moves the high watermark to the smallest ackable offset in the maximal in-sync set (committed and proposed members). It never moves back,
- * never while the committed set is smaller than min ISR, and never without the lease.
+ * Advances the high watermark to the smallest ackable offset in the maximal ISR (committed and proposed members). It never moves back. It
+ * stands while the committed ISR is below min.insync.replicas, or the broker's lease has expired.
+ *
+ * Example: leader 1 has flushed up to 10, follower 2 up to 9, and follower 3 up to 7. The ISR is [1, 2], and [1, 2, 3] is proposed. The
+ * high watermark stops at 7, because the controller may already have added 3, and could elect it. If the proposal is refused, the high
+ * watermark moves to 9.
  */
 function advance(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
   if (!hasEnoughReplicas(replica, now)) return NOTHING
@@ -359,7 +367,7 @@ function noteFetch(
   if (follower === undefined || rejection !== undefined) return rejection ?? NOTHING
   if (event.follower.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, event.follower.brokerEpoch, now)
   const offsetBefore = ackableOffsetOf(follower)
-  // The follower's log got shorter, so its promise no longer holds for the removed records.
+  // The follower has truncated its log, so its acknowledgement of the removed records no longer holds.
   if (event.fetchOffset < follower.fetchOffset) follower.acknowledgedOffset = Math.min(follower.acknowledgedOffset, event.fetchOffset)
   follower.fetchOffset = event.fetchOffset
   follower.hasFetched = true
@@ -399,7 +407,7 @@ function progressed(
   else if (offset >= follower.goalOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.goalMs)
   if (offset >= follower.goalOffset) {
     const limitMs = replica.lagTimeMaxMs
-    // The lag of a follower spans up to two goals, so a third of the limit for each is in good time.
+    // Measured lag can cover two consecutive goals. So a goal counts as late if it takes more than a third of the lag limit.
     if (offsetBefore < follower.goalOffset) noteLate(follower.lateness, { lateMs: now - follower.goalMs - limitMs / 3, limitMs }, now)
     follower.goalOffset = replica.logEndOffset
     follower.goalMs = now
@@ -454,9 +462,9 @@ function beginProgress(replica: LeaderReplica, follower: Follower, brokerEpoch: 
   follower.goalOffset = replica.logEndOffset
 }
 
-// ------------------------------------------------------------------------------------------------------------------------- in-sync set
+// --------------------------------------------------------------------------------------------------------------------------------- ISR
 
-/** Proposes a set without the members that lacked records for too long. They count until the change is committed. */
+/** Proposes an ISR without the followers that have lagged for too long. The high watermark waits for them until that is committed. */
 function shrink(replica: LeaderReplica, tick: Extract<ReplicaEvent, { type: 'tick' }>, now: number): readonly ReplicaEffect[] {
   const { lagTimeMaxMs } = replica
   const pausedMs = now - replica.lastTickMs - lagTimeMaxMs
@@ -466,7 +474,8 @@ function shrink(replica: LeaderReplica, tick: Extract<ReplicaEvent, { type: 'tic
     for (const follower of replica.followers.values()) follower.caughtUpMs = Math.min(now, follower.caughtUpMs + pausedMs + lagTimeMaxMs)
     return NOTHING
   }
-  // Records that the leader's own disk has not taken count against no follower, or a hung leader would drop all its successors.
+  // A follower that has all written records is caught up, even if more are queued for the leader's disk. Otherwise a leader with a hung
+  // disk would remove every replica that could replace it.
   const { writtenOffset = replica.logEndOffset } = tick
   for (const follower of replica.followers.values()) if (ackableOffsetOf(follower) >= writtenOffset) follower.caughtUpMs = now
   if (!mayPropose(replica, now)) return NOTHING
@@ -483,7 +492,7 @@ function shrink(replica: LeaderReplica, tick: Extract<ReplicaEvent, { type: 'tic
   return propose(replica, left, 'lagging')
 }
 
-/** Proposes a set with the replicas that have all acknowledged records. They count from now on. */
+/** Proposes an ISR that adds the followers that have caught up. The high watermark waits for them from now on. */
 function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
   if (!mayPropose(replica, now)) return NOTHING
   let joined: number[] | undefined
@@ -494,8 +503,11 @@ function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
 }
 
 /**
- * Reaching the high watermark is not enough, because it does not move while too few replicas are in sync. Say the log ends at 10, and the
- * only follower is dropped at 7, where the high watermark then stays. The follower must fetch again, and get beyond 7.
+ * True if the follower may join the ISR. Reaching the high watermark is not always enough:
+ * - The log ends at 10, and the only follower is removed at 7. Below min.insync.replicas, the high watermark stays at 7. The follower must
+ *   fetch again and get beyond 7, or a stuck follower would rejoin at once.
+ * - A new leader starts its epoch at 10 with a high watermark of 7. The previous leader may have committed offsets 7 to 9, so the follower
+ *   must reach 10.
  */
 function mayJoin(replica: LeaderReplica, brokerId: number, follower: Follower, now: number): boolean {
   const { witnesses } = replica

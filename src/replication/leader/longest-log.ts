@@ -1,29 +1,34 @@
-// The controller knows no log ends. When no replica is in sync or eligible, it elects the last known leader, which may have lost the end of
-// its log, or any running replica in an unclean election. So such a leader first searches for the best log, and hands over to its replica.
-// Meanwhile it serves neither clients nor followers: no log grows, and none is cut.
+// Finds the most complete replica after an election from outside the ISR and ELR. The controller does not know log end offsets: it elects
+// the last known leader, which may have lost records, or any running replica in an unclean election. So the new leader first collects the
+// fetch positions of its followers, and transfers the leadership if one has a better log. Meanwhile it serves neither clients nor
+// followers, so no log grows or is truncated.
+//
+// Example: the leader's log ends at 8, in epoch 3. Follower A has the same records and ends at 10, in epoch 3. Follower B diverges at 5 and
+// ends at 7, in epoch 4. After an unclean election B wins, with the later epoch. Otherwise A wins, because only A extends the leader's log.
 import type { Clock, Timer } from '../../env/env.ts'
 import type { EpochEntry, LeaderEpochs } from '../../log/state/epochs.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
 
 /**
- * The reason for a search.
- * - doubted: the log may lack its end. Its records may be committed, so only a log that continues it can replace it.
- * - unclean: the log counts no more than any other. The later epoch of the last record wins, and then the later end offset.
+ * Why a new leader looks for a better log:
+ * - doubted: its log may have lost its end. The remaining records may be committed, so only a log that extends them can win.
+ * - unclean: it was elected uncleanly, so any log can win. The higher epoch of the last record decides, then the higher end offset.
  */
 export type SearchReason = 'doubted' | 'unclean'
 
-/** @returns undefined unless this change elects a replica that was neither in sync nor eligible */
+/** Returns why the new leader must look for a better log; undefined after a clean election from the ISR or ELR. */
 export function searchReasonOf(
   before: PartitionImage,
   { leader, replicas, partitionEpoch }: PartitionImage,
   topic: { readonly electsUncleanly?: boolean },
 ): SearchReason | undefined {
   if (before.isr.includes(leader) || before.elr.includes(leader)) return undefined
-  // The change that completes a move takes the new replica into the ISR, and may elect it too.
+  // The last step of a reassignment can add a replica to the ISR and elect it in one change. That is a clean election.
   if (before.removingReplicas.includes(before.leader) && !replicas.includes(before.leader)) return undefined
-  // An operator elects only where no replica leads. So this is the end of a search, which a controller of 0.5.0 writes as one change.
+  // The partition had a leader, so this is not an operator's unclean election. It is the transfer to a replica with a longer log, which a
+  // controller of release 0.5.0 writes as a single change.
   if (before.leader !== -1 && topic.electsUncleanly !== true) return 'doubted'
-  // A snapshot skips changes, in which the replica may have joined the ISR.
+  // A gap in the partition epoch means that a snapshot skipped changes. The replica may have joined the ISR in one of them.
   return before.lastKnownElr.includes(leader) || partitionEpoch > before.partitionEpoch + 1 ? 'doubted' : 'unclean'
 }
 
@@ -32,28 +37,28 @@ export interface LogEnd {
   readonly logStartOffset: number
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
-  /** From the epoch of its last committed record on. Followers of 0.4.0 and before send none. */
+  /** The follower's leader epochs, starting with that of its last committed record. Empty from release 0.4.0 and older. */
   readonly recentEpochs: readonly EpochEntry[]
 }
 
 export interface SearchOptions {
   readonly clock: Clock
-  /** After this time, replicas that have not fetched, or whose brokers are fenced, are passed over. */
+  /** Deadline of the search. After it, replicas that have not fetched or are fenced are ignored. */
   readonly untilMs: number
   readonly reason: SearchReason
-  /** True if the search also waits for replicas whose brokers do not serve, because they may be about to start. */
+  /** True if the search also waits for replicas on fenced brokers, which may be about to start. */
   readonly awaitsFenced: boolean
   readonly log: { readonly logStartOffset: number; readonly logEndOffset: number; readonly epochs: Pick<LeaderEpochs, 'epochAt'> }
   readonly followers: ReadonlyMap<number, { readonly isLive: boolean }>
-  /** Called once. @param brokerId  undefined: no log is better than the leader's */
+  /** Called once with the broker that has the best log, or with undefined if no log is better than the leader's. */
   readonly found: (brokerId: number | undefined) => void
 }
 
-/** The search of one leader epoch. */
+/** Collects the followers' log ends in one leader epoch, and picks the best log. */
 export class LongestLogSearch {
   readonly untilMs: number
   readonly #o: SearchOptions
-  /** By broker id. */
+  /** The log end of each follower that has fetched, by broker id. */
   readonly #ends = new Map<number, LogEnd>()
   /** Undefined when the search is over. */
   #timer: Timer | undefined
@@ -69,7 +74,7 @@ export class LongestLogSearch {
     this.review()
   }
 
-  /** Ends the search if all awaited replicas were heard, and the one with the longest log can lead. */
+  /** Ends the search if all expected followers have fetched, and the broker with the best log is live. */
   review(): void {
     const { followers, awaitsFenced } = this.#o
     if (this.#timer === undefined || [...followers].some(([id, { isLive }]) => (isLive || awaitsFenced) && !this.#ends.has(id))) return
@@ -82,7 +87,10 @@ export class LongestLogSearch {
     this.#timer = undefined
   }
 
-  /** The logs that beat the leader's, the best first. A later epoch beats a later offset: its leader had all that was committed before. */
+  /**
+   * The brokers whose logs are better than the leader's, the best first. A higher last epoch beats a higher end offset, because the leader
+   * of that epoch had all records that were committed before it.
+   */
   #longer(): number[] {
     const { log, reason } = this.#o
     const own = {
@@ -94,7 +102,7 @@ export class LongestLogSearch {
       .filter(([, end]) => reason === 'unclean' || continues(end, log))
       .map(([id, end]) => ({ id, endOffset: end.fetchOffset, epoch: lastEpochOf(end) }))
     const logs = [own, ...others]
-    // A log that retention has emptied has no last record. It beats the logs that end before it, so that no offset is used twice.
+    // A log that retention has emptied has no last epoch. Rank it above the logs with a lower end offset, so that no offset is reused.
     const epochOf = ({ epoch, endOffset }: typeof own) =>
       epoch >= 0 ? epoch : Math.max(-1, ...logs.filter(other => other.endOffset < endOffset).map(other => other.epoch))
     const ranked = logs.toSorted((a, b) => epochOf(b) - epochOf(a) || b.endOffset - a.endOffset)
@@ -121,7 +129,7 @@ function continues(end: LogEnd, { logStartOffset, logEndOffset, epochs }: Search
   return epochAt(end, logEndOffset - 1) === epoch
 }
 
-/** An epoch that has begun and has no records does not count. -1: the log is empty. */
+/** The leader epoch of the follower's last record; -1 if its log is empty. Epochs without records are ignored. */
 function lastEpochOf(end: LogEnd): number {
   return end.fetchOffset > end.logStartOffset ? epochAt(end, end.fetchOffset - 1) : -1
 }

@@ -1,23 +1,26 @@
-// The log of a leader with a new process may be an old copy of its data directory. Other replicas can tell.
+// A broker may have been restarted on an old copy of its data directory, such as a restored backup, and cannot detect that itself. So when
+// it first leads, it waits for a *witness*: another member of the ISR or ELR, whose fetch shows whether the leader lacks records.
 import type { PartitionImage } from '../../metadata/image/image.ts'
 
-/** The longest wait of such a leader for a witness to compare its log. */
+/** How long a new leader waits at most for other replicas to confirm its log. */
 export const COMPARISON_MS = 10_000
-/** The wait for a witness if a stand-in agrees. Nodes that are started together serve within this time. */
+/** How long the leader waits for an ISR or ELR member before a demoted replica may confirm its log. Nodes that start together need less. */
 const STAND_IN_MS = 500
 
 /**
- * The other replicas that counted (ISR and ELR) when this broker's process first led. One of them must compare its log before any replica
- * that did not count joins the in-sync set: that one has only copied this log. Otherwise an old copy and its new follower would be enough
- * replicas to drop the complete ones.
+ * The other members of the ISR and ELR when this broker first led after its start. One of them must confirm the leader's log with a fetch
+ * before any other replica joins the ISR.
+ *
+ * Example: brokers 1 and 2 have committed offsets 0 to 9, and 3 is out of sync. Broker 1 is restored from a backup with 0 to 5, and is
+ * elected. If 3 copied that log and joined the ISR, the ISR would be large enough to drop 2, the only replica with offsets 6 to 9.
  */
 export interface Witnesses {
   readonly brokerIds: readonly number[]
-  /** After this time they count as lost, and the partition goes on without them. */
+  /** After this time, the leader stops waiting for these replicas, and lets others join the ISR. */
   readonly awaitedUntilMs: number
   /**
-   * Replicas that were demoted: out of sync, but copying. One that agrees with this log proves less than a witness, because it may lag
-   * behind an old copy too. So it counts only from `fromMs` on, and while no witness serves.
+   * Fallback replicas, which left the ISR because their brokers were slow, but kept fetching. Their confirmation is weaker, because they
+   * may lack the same records as the leader. So it counts only from `fromMs` on, and only while no witness is live.
    */
   readonly standIns?: { readonly brokerIds: readonly number[]; readonly fromMs: number } | undefined
 }
@@ -25,7 +28,7 @@ export interface Witnesses {
 export function witnessesOf(state: PartitionImage, wasDemoted: (brokerId: number) => boolean, now: number): Witnesses | undefined {
   const { leader, leaderEpoch, replicas, isr, elr } = state
   const brokerIds = [...isr, ...elr].filter(id => id !== leader)
-  // The first leader of a partition began its log.
+  // In leader epoch 0 the partition is new, so there are no earlier records to lose.
   if (leaderEpoch === 0 || brokerIds.length === 0) return undefined
   const standIns = {
     brokerIds: replicas.filter(id => id !== leader && !brokerIds.includes(id) && wasDemoted(id)),
@@ -34,7 +37,7 @@ export function witnessesOf(state: PartitionImage, wasDemoted: (brokerId: number
   return { brokerIds, awaitedUntilMs: now + COMPARISON_MS, standIns }
 }
 
-/** @param followers  with `fetchOffset` -1 for one whose log has not been compared */
+/** True if no witness is live, and a fallback replica has confirmed the leader's log with a valid fetch (`fetchOffset` is not -1). */
 export function isConfirmedByStandIn(
   { brokerIds, standIns }: Witnesses,
   followers: ReadonlyMap<number, { readonly isLive: boolean; readonly fetchOffset: number }>,
