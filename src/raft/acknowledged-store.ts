@@ -108,7 +108,7 @@ function isSame(a: StoredOffsets, b: StoredOffsets): boolean {
 
 /** Data that cannot be read counts as empty. */
 function decode(bytes: Buffer | undefined): StoredOffsets {
-  const stored = bytes === undefined ? undefined : unpack(bytes, 'what voters acknowledged')
+  const stored = bytes === undefined ? undefined : unpack(bytes, 'acknowledged offsets of the voters')
   const [voters, own] = stored?.type === ACKNOWLEDGED && stored.version === VERSION ? stored.fields : []
   const acknowledged = listOf(voters).flatMap(entry => {
     const [nodeId, directoryId, offset] = listOf(entry)

@@ -44,7 +44,7 @@ export function encodeMessage(message: RaftMessage): Buffer {
 export function decodeMessage(bytes: Uint8Array, ends: ConnectionEnds): RaftMessage {
   try {
     const { type, version, fields } = unpack(bytes, 'raft message', MAX_MESSAGE_BYTES)
-    if (version !== VERSION) throw new PackError(`a raft message of version ${version}, this node knows version ${VERSION}`)
+    if (version !== VERSION) throw new PackError(`raft message has version ${version}, but this node supports only version ${VERSION}`)
     return messageOf(type, new Fields(fields), ends)
   } catch (error) {
     if (!(error instanceof PackError)) throw error
@@ -140,7 +140,7 @@ function messageOf(type: number, f: Fields, ends: ConnectionEnds): RaftMessage {
     case NUMBERS.snapshotChunk:
       return { type: 'snapshotChunk', ...envelope, snapshot: f.somePair(), index: f.count(), chunkCount: f.count(), chunk: f.bytes() }
     default:
-      throw new PackError(`a raft message of type ${type}, which is not known here`)
+      throw new PackError(`raft message has the unknown type ${type}`)
   }
 }
 
@@ -195,7 +195,7 @@ class Fields {
 
   flag(): boolean {
     const value = this.#take()
-    return typeof value === 'boolean' ? value : fail('a flag', value)
+    return typeof value === 'boolean' ? value : fail('a boolean', value)
   }
 
   text(): string {
@@ -250,7 +250,7 @@ class Fields {
 }
 
 function countOf(value: Unpacked | undefined): number {
-  return Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : fail('a count', value)
+  return Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : fail('a non-negative integer', value)
 }
 
 function idOf(value: Unpacked | undefined): number {
@@ -266,5 +266,5 @@ function bytesOf(value: Unpacked | undefined): Buffer {
 }
 
 function fail(expected: string, value: unknown): never {
-  throw new PackError(`a raft message with ${typeof value} where ${expected} is expected`)
+  throw new PackError(`malformed raft message: expected ${expected}, but got a value of type ${typeof value}`)
 }

@@ -228,7 +228,7 @@ export class RaftDriver implements Quorum {
    * leader yet, and the entries after the snapshot are delivered later.
    */
   async start(listener: QuorumListener): Promise<void> {
-    assert(this.#phase === 'new', `started when ${this.#phase}`)
+    assert(this.#phase === 'new', `cannot start the Raft driver: it is already ${this.#phase}`)
     this.#phase = 'running'
     this.#listener = listener
     const snapshot = this.#loadedSnapshot
@@ -248,11 +248,11 @@ export class RaftDriver implements Quorum {
     if (!this.isLeader || role !== 'leader' || epoch !== this.epoch || this.#phase !== 'running') throw new KafkaError(NOT_CONTROLLER)
     let bytes = 0
     for (const { length } of payloads) {
-      assert(length > 0, 'a proposal holds an empty entry')
+      assert(length > 0, 'a metadata proposal must not contain an empty entry')
       bytes += length
     }
-    assert(payloads.length > 0, 'a proposal holds no entry')
-    assert(bytes <= MAX_PROPOSAL_BYTES, `a proposal of ${bytes} bytes, at most ${MAX_PROPOSAL_BYTES} are allowed`)
+    assert(payloads.length > 0, 'a metadata proposal must contain at least one entry')
+    assert(bytes <= MAX_PROPOSAL_BYTES, `a metadata proposal has ${bytes} bytes, but at most ${MAX_PROPOSAL_BYTES} are allowed`)
     if (this.#proposals.length === 0) this.#env.clock.turn(() => this.#appendProposals(epoch))
     this.#proposals.push(payloads)
     this.#proposedCount += payloads.length
@@ -328,7 +328,7 @@ export class RaftDriver implements Quorum {
    * @returns the log end offset after the change, which is committed like any proposal; or the reason for a refusal
    */
   changeVoters(change: VoterChange): number | ChangeRefusal {
-    assert(!this.#isStepping, 'the voters are changed from inside of the quorum')
+    assert(!this.#isStepping, 'changeVoters must not be called from a callback of the quorum')
     if (this.#phase !== 'running') return { why: 'notLeading' }
     // Append the queued proposals first, because `propose` has already returned their offsets.
     this.#appendProposals(this.epoch)
@@ -455,11 +455,12 @@ export class RaftDriver implements Quorum {
     this.#env.logger.log('error', 'found an old copy of the metadata log', {
       directory: this.#options.directory,
       hadOffset: this.#state.lostOffset,
-      effect: 'this node does not vote before it has caught up with the other voters',
+      effect:
+        'this node has lost entries that it had acknowledged, as after a restore from a backup. It does not vote until it has caught up',
       advice:
-        'start the other voters. If most voters are old copies, they elect no controller: keep the voter with the newest data running, ' +
-        'and start just enough of the copies for a majority (one, of three voters) with -X controller.quorum.accept.old.copy=true. ' +
-        'That loses nothing. Without the newest voter, changes committed after the copy was made are lost',
+        'start the other voters. If most voters have old data, no controller can be elected. Then keep the voter with the newest data running, ' +
+        'and start just enough of the others for a majority (one, if there are three voters) with -X controller.quorum.accept.old.copy=true. ' +
+        'That loses nothing. Without the newest voter, metadata changes since the copy was made are lost',
     })
   }
 
@@ -537,7 +538,7 @@ export class RaftDriver implements Quorum {
     let entries: CommittedEntry[] = []
     const batches = this.#tail.between(this.#committedOffset, endOffset)
     for (const [index, batch] of batches.entries()) {
-      assert(batch.baseOffset === this.#committedOffset, `entries at ${batch.baseOffset} committed after ${this.#committedOffset}`)
+      assert(batch.baseOffset === this.#committedOffset, `committed batch starts at ${batch.baseOffset}, expected ${this.#committedOffset}`)
       for (const [nth, payload] of batch.payloads.entries()) {
         entries.push({
           offset: batch.baseOffset + nth,
@@ -554,7 +555,7 @@ export class RaftDriver implements Quorum {
       if (!this.#isRunning()) return
       entries = []
     }
-    assert(this.#committedOffset === endOffset, `committed up to ${endOffset}, inside a proposal that ends at ${this.#committedOffset}`)
+    assert(this.#committedOffset === endOffset, `high watermark ${endOffset} is inside a batch that ends at ${this.#committedOffset}`)
     this.#tail.trim(batch => this.#canEvict(batch))
   }
 

@@ -31,7 +31,10 @@ export class LogTail {
 
   append(batches: readonly EntryBatch[]): void {
     for (const batch of batches) {
-      assert(batch.baseOffset === this.#endOffset, `entries at ${batch.baseOffset} appended at ${this.#endOffset}`)
+      assert(
+        batch.baseOffset === this.#endOffset,
+        `cannot append at offset ${batch.baseOffset}: the metadata log ends at ${this.#endOffset}`,
+      )
       this.#batches.push({ ...batch, payloads: keepTogether(batch.payloads) })
       this.#bytes += sizeOf(batch)
       this.#endOffset = endOf(batch)
@@ -40,7 +43,7 @@ export class LogTail {
 
   /** @returns the removed batches */
   truncate(endOffset: number): readonly EntryBatch[] {
-    assert(endOffset >= this.startOffset, `cut at ${endOffset}, kept from ${this.startOffset}`)
+    assert(endOffset >= this.startOffset, `cannot truncate to offset ${endOffset}: the entries in memory start at ${this.startOffset}`)
     const removed = this.#batches.splice(this.#indexOf(endOffset))
     for (const batch of removed) this.#bytes -= sizeOf(batch)
     this.#endOffset = Math.min(this.#endOffset, endOffset)
@@ -56,7 +59,7 @@ export class LogTail {
 
   /** The batches from `fromOffset` up to `endOffset`. Both offsets must be batch boundaries. */
   between(fromOffset: number, endOffset: number): readonly EntryBatch[] {
-    assert(fromOffset >= this.startOffset, `entries from ${fromOffset} asked for, kept from ${this.startOffset}`)
+    assert(fromOffset >= this.startOffset, `cannot read from offset ${fromOffset}: the entries in memory start at ${this.startOffset}`)
     return this.#batches.slice(this.#indexOf(fromOffset), this.#indexOf(endOffset))
   }
 

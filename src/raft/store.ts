@@ -198,9 +198,9 @@ export class QuorumStore {
     const endOffset = last === undefined ? this.#startOffset : last.baseOffset + last.payloads.length
     const lastEpoch = last?.epoch ?? snapshot?.epoch ?? 0
     if (endOffset < this.#vote.logEndOffset)
-      throw this.#refusal(`the metadata log ends at ${endOffset}, but ${this.#vote.logEndOffset} was on disk before`)
+      throw this.#refusal(`the metadata log ends at offset ${endOffset}, but it had been flushed up to ${this.#vote.logEndOffset}`)
     if (lastEpoch > this.#vote.epoch)
-      throw this.#refusal(`the metadata log holds epoch ${lastEpoch}, but the vote is of epoch ${this.#vote.epoch}`)
+      throw this.#refusal(`the metadata log has entries of epoch ${lastEpoch}, but the stored vote has only epoch ${this.#vote.epoch}`)
     return { vote: this.#vote, snapshot, batches, endOffset }
   }
 
@@ -223,7 +223,7 @@ export class QuorumStore {
     const [endOffset, epoch, count] = fieldsOf(bytes, SNAPSHOT, 'metadata snapshot') as readonly [number, number, number]
     const chunks = await this.#loadChunks(endOffset, count)
     if (chunks.length === count) return { endOffset, epoch, chunks }
-    const refusal = this.#refusal(`the snapshot at ${endOffset} has ${chunks.length} of its ${count} parts`)
+    const refusal = this.#refusal(`the metadata snapshot at offset ${endOffset} has only ${chunks.length} of its ${count} chunks`)
     return this.#loadSnapshotBefore(endOffset, refusal)
   }
 
@@ -274,8 +274,8 @@ export class QuorumStore {
       if (baseOffset < this.#startOffset) continue
       const batch = batchOf(key, value)
       const { epoch, payloads } = batch
-      if (baseOffset !== next) throw this.#refusal(`the metadata log goes on at ${baseOffset} where ${next} is expected`)
-      if (epoch < lastEpoch) throw this.#refusal(`the metadata log goes back from epoch ${lastEpoch} to ${epoch} at ${baseOffset}`)
+      if (baseOffset !== next) throw this.#refusal(`the metadata log continues at offset ${baseOffset} instead of ${next}`)
+      if (epoch < lastEpoch) throw this.#refusal(`the metadata log goes back from epoch ${lastEpoch} to ${epoch} at offset ${baseOffset}`)
       batches.push(batch)
       next = baseOffset + payloads.length
       lastEpoch = epoch
@@ -286,10 +286,10 @@ export class QuorumStore {
   #refusal(what: string): EnvError {
     return new EnvError(
       'ECORRUPT',
-      `${this.#directory} is damaged: ${what}. This node does not start, because it might break its promises to the other voters. ` +
-        'If it is the only node: restore the directory from a copy. In a cluster: move it away, start with an empty one and let the ' +
-        'node vote again (ottla quorum remove, then add); do not use an older copy, because it lacks these promises too. ' +
-        'Data that only this node had is then lost. If there is no copy and no other voter: ottla quorum recover',
+      `${this.#directory} is damaged: ${what}. This node does not start, because it may have lost votes or committed metadata. ` +
+        'If it is the only node: restore the directory from a backup. In a cluster: move the directory away, start with an empty one, ' +
+        'and make the node a voter again (ottla quorum remove, then ottla quorum add). Data that only this node had is then lost. ' +
+        'Do not restore a backup in a cluster: it lacks recent votes too. With no backup and no other voter, run: ottla quorum recover',
     )
   }
 }

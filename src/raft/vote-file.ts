@@ -117,7 +117,8 @@ export function decodeVote(bytes: Uint8Array): Vote {
   const { type, version, fields } = unpack(bytes, 'vote')
   if (type !== VOTE || version !== VERSION) throw newerError('vote', { type, version })
   const [sequence, epoch, votedFor, logEndOffset] = fields as readonly number[]
-  if (![sequence, epoch, votedFor, logEndOffset].every(Number.isSafeInteger)) throw new PackError('vote: not four integers')
+  if (![sequence, epoch, votedFor, logEndOffset].every(Number.isSafeInteger))
+    throw new PackError('the stored vote is malformed: expected four integers')
   return { sequence: sequence!, epoch: epoch!, votedFor: votedFor!, logEndOffset: logEndOffset! }
 }
 

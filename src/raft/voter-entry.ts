@@ -23,7 +23,7 @@ export function packEpochs(epochs: readonly MarkedEpoch[]): Packable {
 /** @throws PackError */
 export function unpackEpochs(value: Unpacked | undefined): readonly MarkedEpoch[] {
   const isEpoch = (entry: Unpacked) => Array.isArray(entry) && entry.length >= 3 && entry.slice(0, 3).every(Number.isSafeInteger)
-  if (!Array.isArray(value) || !value.every(isEpoch)) throw new PackError('the epochs of the metadata log are damaged')
+  if (!Array.isArray(value) || !value.every(isEpoch)) throw new PackError('the list of leader epochs of the metadata log is malformed')
   return value.map(([epoch, startOffset, mark]) => ({ epoch, startOffset, mark }))
 }
 
@@ -43,7 +43,7 @@ export function isControlEntry(payload: Uint8Array | undefined): boolean {
 export function readVoters(payload: Uint8Array | undefined): readonly Voter[] | undefined {
   if (payload?.[0] !== MARK) return undefined
   const { type, version, fields } = unpack(payload.subarray(1), 'voters in the metadata log')
-  if (type !== VOTERS || version !== VERSION) throw newerError('entry of the quorum in the metadata log', { type, version })
+  if (type !== VOTERS || version !== VERSION) throw newerError('control entry in the metadata log', { type, version })
   return listOf(fields[0]).map(voterOf)
 }
 
@@ -63,5 +63,5 @@ function listOf(value: Unpacked | undefined): readonly Unpacked[] {
 }
 
 function damaged(): PackError {
-  return new PackError('the voters in the metadata log are damaged')
+  return new PackError('a voter set in the metadata log is malformed')
 }

@@ -479,7 +479,7 @@ export class LocalReplica implements FetchSource {
 
   #append(b: Buffer, o: Omit<LeaderAppend, 'leaderEpoch'>): AppendResult {
     const leader = this.#leader
-    assert(leader !== undefined, `append to ${this.topic}-${this.partition}, which is not led here`)
+    assert(leader !== undefined, `cannot append to ${this.topic}-${this.partition}: this broker is not its leader`)
     const { diskSpace, budget } = this.#world
     const { refusal } = diskSpace
     if (refusal !== undefined) return findStored(this.log, b) ?? rejected(KAFKA_STORAGE_ERROR, refusal)
@@ -493,7 +493,7 @@ export class LocalReplica implements FetchSource {
     if (result.ok && !result.duplicate) {
       assert(
         result.lastOffset + 1 === this.log.logEndOffset,
-        `appended up to ${result.lastOffset}, the log ends at ${this.log.logEndOffset}`,
+        `the last appended offset is ${result.lastOffset}, but the log end offset is ${this.log.logEndOffset}`,
       )
       this.#step({ type: 'appended', endOffset: result.lastOffset + 1, sizeBytes: result.sizeBytes })
       diskSpace.appended(result.sizeBytes)

@@ -551,7 +551,12 @@ export class Replicas {
       if (!isFullDisk(error)) throw error
       const isSound = error instanceof NoSpaceToOpenError && !error.isDamaged
       const event = isSound ? 'found no space to open a log' : 'found no space to set aside damage'
-      this.#env.logger.log('warn', event, { topic, partition, cause: error.message })
+      this.#env.logger.log('warn', event, {
+        topic,
+        partition,
+        cause: error.message,
+        effect: 'this replica is offline until the disk has free space',
+      })
       this.#options.diskSpace.metFullDisk()
       return { type: 'openingRefused', isSound, loose: isSound && error.loose }
     } finally {
@@ -575,7 +580,14 @@ export class Replicas {
         await sleep(this.#env.clock, FULL_DISK_BACK_OFF_MS)
       }
       slot.replica!.truncated()
-      this.#env.logger.log('warn', 'accepted what is left of a corrupt log', { topic, partition, logEndOffset: log.logEndOffset })
+      this.#env.logger.log('warn', 'accepted what is left of a corrupt log', {
+        topic,
+        partition,
+        logEndOffset: log.logEndOffset,
+        effect: follows
+          ? 'this replica fetches the missing records from the leader'
+          : 'this replica was elected leader without the damaged records',
+      })
     }
     return { type: 'prepared' }
   }
@@ -606,7 +618,12 @@ export class Replicas {
   /** Called when a read finds corrupt data. The log is reopened, and recovery moves the damaged bytes to a separate file. */
   #damaged(slot: Slot, log: PartitionLog): void {
     if (slot.replica?.log !== log || slot.lifecycle.log !== 'open' || this.#closed) return
-    this.#env.logger.log('error', 'stopped leading: the log is damaged', { topic: slot.topic, partition: slot.partition })
+    this.#env.logger.log('error', 'stopped leading: the log is damaged', {
+      topic: slot.topic,
+      partition: slot.partition,
+      effect: 'this replica neither leads nor follows until its log is recovered and the controller knows of the damage',
+      advice: 'check the disk of this broker',
+    })
     this.#step(slot, { type: 'damaged' })
   }
 

@@ -111,10 +111,10 @@ export interface FollowerSettings {
 /** The implementation for a cluster with a single broker, which replicates nothing. */
 export const ALONE: Omit<ReplicationWorld, 'image'> = {
   leaseUntil: () => Number.POSITIVE_INFINITY,
-  alterPartition: () => Promise.reject(new Error('this broker is alone')),
-  fetchFrom: () => Promise.reject(new Error('this broker is alone')),
+  alterPartition: () => Promise.reject(new Error('this cluster has no other broker')),
+  fetchFrom: () => Promise.reject(new Error('this cluster has no other broker')),
   sendAcks: () => {},
-  reportOldLeader: () => Promise.reject(new Error('this broker is alone')),
+  reportOldLeader: () => Promise.reject(new Error('this cluster has no other broker')),
 }
 
 export const DEFAULT_FOLLOWER_SETTINGS: FollowerSettings = {

@@ -115,8 +115,8 @@ describe('a message that cannot be decoded is a ProtocolError', () => {
   )
 
   test('an unknown version or type', () => {
-    expect(() => decodeMessage(pack(1, 2, [7, 5, 44]), ends)).toThrow(/version 2, this node knows version 1/)
-    expect(() => decodeMessage(pack(77, 1, [7]), ends)).toThrow(/type 77, which is not known here/)
+    expect(() => decodeMessage(pack(1, 2, [7, 5, 44]), ends)).toThrow(/version 2, but this node supports only version 1/)
+    expect(() => decodeMessage(pack(77, 1, [7]), ends)).toThrow(/unknown type 77/)
   })
 
   test('a message that is too long', () => {

@@ -102,14 +102,18 @@ describe('a start is refused, and the message says what to do', () => {
     ],
     ['the vote file is gone', env => env.disk.remove('/data/vote'), /do not agree/],
     ['both slots of the vote file are damaged', env => overwrite(env, 0, Buffer.alloc(8192, 0xee)), /do not agree/],
-    ['the log has a hole', async env => drop(env, [(await keysOf(env, 'raft/log/'))[2]!]), /goes on at 3 where 2 is expected/],
+    ['the log has a hole', async env => drop(env, [(await keysOf(env, 'raft/log/'))[2]!]), /continues at offset 3 instead of 2/],
     [
       'the log lost its beginning',
       async env => drop(env, (await keysOf(env, 'raft/log/')).slice(0, 2)),
-      /goes on at 2 where 0 is expected/,
+      /continues at offset 2 instead of 0/,
     ],
-    ['the log lost its end', async env => drop(env, (await keysOf(env, 'raft/log/')).slice(-1)), /ends at 5, but 6 was on disk before/],
-    ['the log is gone', async env => drop(env, await keysOf(env, 'raft/log/')), /ends at 0, but 6 was on disk before/],
+    [
+      'the log lost its end',
+      async env => drop(env, (await keysOf(env, 'raft/log/')).slice(-1)),
+      /ends at offset 5, but it had been flushed up to 6/,
+    ],
+    ['the log is gone', async env => drop(env, await keysOf(env, 'raft/log/')), /ends at offset 0, but it had been flushed up to 6/],
     [
       'an entry is not one of ours',
       async env => {
@@ -125,7 +129,7 @@ describe('a start is refused, and the message says what to do', () => {
     const refused = await refusal(env)
     expect(refused).toMatchObject({ code: 'ECORRUPT' })
     expect(refused!.message).toMatch(message)
-    expect(refused!.message).toMatch(/restore the directory from a copy. In a cluster: move it away/)
+    expect(refused!.message).toMatch(/restore the directory from a backup. In a cluster: move the directory away/)
   })
 })
 

@@ -359,7 +359,7 @@ test.each(SEEDS)('a change of the voters survives the deletion of its log entry,
   quorum.done()
 })
 
-test('a message that came before the start is completed after it', async () => {
+test('a message that came before the start gets its response after it', async () => {
   const env = memoryEnv()
   const [voters, sent] = [[1, 2, 3].map(nodeId => ({ nodeId, directoryId: `directory-${nodeId}` })), [] as string[]]
   const driver = await RaftDriver.open(env, {

@@ -80,6 +80,6 @@ describe('a snapshot without its chunks', () => {
     const env = await damaged(o)
     const opening = withStore(env, async () => {})
     await expect(opening).rejects.toMatchObject({ code: 'ECORRUPT' })
-    await expect(opening).rejects.toThrow(/the snapshot at 6 has 0 of its 2 parts.*restore the directory from a copy/)
+    await expect(opening).rejects.toThrow(/snapshot at offset 6 has only 0 of its 2 chunks.*restore the directory from a backup/)
   })
 })

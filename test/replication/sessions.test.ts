@@ -103,7 +103,7 @@ describe('a session of a follower', () => {
   test('is refused for an earlier registration, and for another broker id than the connection proved (KIP-903)', () =>
     leading(async lab => {
       expect((await ask(lab, { position: { offset: 0 }, brokerEpoch: 0 })).errorCode).toBe(STALE_BROKER_EPOCH)
-      await expect(ask(lab, { position: { offset: 0 }, replicaId: 3 })).rejects.toThrow('fetches as replica 3')
+      await expect(ask(lab, { position: { offset: 0 }, replicaId: 3 })).rejects.toThrow('replica id 3 instead of its own')
     }))
 
   test('completes its waiting fetch when the next one arrives', () =>

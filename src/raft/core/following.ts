@@ -67,7 +67,7 @@ export function onHint(step: Step, { epoch, leaderId, committedOffset }: RaftEve
 export function onFollowerTick(step: Step): void {
   const { state, now } = step
   if (now < state.follower.fetchDeadline) return
-  assert(state.role === 'observer', `a ${state.role} looks for another leader`)
+  assert(state.role === 'observer', `expected the Raft role observer, but this node is ${state.role}`)
   loseLeader(state)
 }
 

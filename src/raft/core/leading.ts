@@ -62,7 +62,7 @@ export function resign(step: Step, firstId = -1): void {
 /** Each proposal becomes one batch. */
 export function appendProposals(step: Step, proposals: readonly (readonly Uint8Array[])[]): void {
   const { state, effects } = step
-  assert(state.role === 'leader', `a ${state.role} proposes`)
+  assert(state.role === 'leader', `only the leader may append to the metadata log, but this node is ${state.role}`)
   const { epoch, log, history } = state
   const batches = proposals.map(payloads => {
     const baseOffset = log.endOffset
@@ -128,7 +128,7 @@ export function onFetchSnapshot(step: Step, request: FetchSnapshot): void {
 export function advanceHighWatermark(step: Step, offset: number): void {
   const { state, effects } = step
   if (offset <= state.highWatermark) return
-  assert(offset <= state.log.endOffset, `high watermark ${offset} beyond the end of the log ${state.log.endOffset}`)
+  assert(offset <= state.log.endOffset, `high watermark ${offset} is above the metadata log end offset ${state.log.endOffset}`)
   state.highWatermark = offset
   forgetOtherHistories(state)
   forgetOldSets(state)
@@ -304,7 +304,7 @@ function compare(
   if (fetchOffset === log.startOffset && lastEpoch === log.startEpoch) return 'agrees'
   const end = fetchOffset < log.startOffset ? undefined : endOfEpoch(log, lastEpoch)
   if (end === undefined) {
-    assert(snapshot !== undefined, `the log begins at ${log.startOffset} without a snapshot`)
+    assert(snapshot !== undefined, `the metadata log starts at offset ${log.startOffset}, but no snapshot covers the earlier entries`)
     return { diverging: null, snapshot }
   }
   if (end.epoch === lastEpoch && fetchOffset <= end.endOffset) return 'agrees'

@@ -32,7 +32,10 @@ export function lastEpochOf(log: LogIndex): number {
 
 /** Epoch of the entry at `offset`. The offset may also be `startOffset - 1`. */
 export function epochAt(log: LogIndex, offset: number): number {
-  assert(offset >= log.startOffset - 1 && offset < log.endOffset, `entry ${offset} of a log of ${log.startOffset} to ${log.endOffset}`)
+  assert(
+    offset >= log.startOffset - 1 && offset < log.endOffset,
+    `offset ${offset} is outside the metadata log (${log.startOffset} to ${log.endOffset})`,
+  )
   for (let i = log.epochs.length - 1; i >= 0; i--) if (log.epochs[i]!.startOffset <= offset) return log.epochs[i]!.epoch
   return log.startEpoch
 }
@@ -48,15 +51,18 @@ export function endOfEpoch(log: LogIndex, epoch: number): EpochEnd | undefined {
 }
 
 export function appendTo(log: LogIndex, o: { readonly baseOffset: number; readonly epoch: number; readonly count: number }): void {
-  assert(o.baseOffset === log.endOffset, `entries at ${o.baseOffset} appended to a log that ends at ${log.endOffset}`)
+  assert(o.baseOffset === log.endOffset, `cannot append at offset ${o.baseOffset}: the metadata log ends at ${log.endOffset}`)
   const lastEpoch = lastEpochOf(log)
-  assert(o.epoch >= lastEpoch, `entries of epoch ${o.epoch} appended after epoch ${lastEpoch}`)
+  assert(o.epoch >= lastEpoch, `cannot append entries of epoch ${o.epoch}: the metadata log already has epoch ${lastEpoch}`)
   if (log.epochs.length === 0 || o.epoch > lastEpoch) log.epochs.push({ epoch: o.epoch, startOffset: o.baseOffset })
   log.endOffset += o.count
 }
 
 export function truncateTo(log: LogIndex, endOffset: number): void {
-  assert(endOffset >= log.startOffset && endOffset <= log.endOffset, `a log of ${log.startOffset} to ${log.endOffset} cut at ${endOffset}`)
+  assert(
+    endOffset >= log.startOffset && endOffset <= log.endOffset,
+    `cannot truncate to offset ${endOffset}: it is outside the metadata log (${log.startOffset} to ${log.endOffset})`,
+  )
   while (log.epochs.length > 0 && log.epochs.at(-1)!.startOffset >= endOffset) log.epochs.pop()
   log.endOffset = endOffset
   log.flushedOffset = Math.min(log.flushedOffset, endOffset)
@@ -65,7 +71,7 @@ export function truncateTo(log: LogIndex, endOffset: number): void {
 
 /** Advances the log start offset, because a snapshot now covers the entries before it. */
 export function moveStart(log: LogIndex, startOffset: number, startEpoch: number): void {
-  assert(startOffset <= log.endOffset, `a log that ends at ${log.endOffset} begins at ${startOffset}`)
+  assert(startOffset <= log.endOffset, `new start offset ${startOffset} is above the metadata log end offset ${log.endOffset}`)
   if (startOffset <= log.startOffset) return
   const inside = log.epochs.filter(({ startOffset: start }) => start >= startOffset)
   const across = log.epochs.findLast(({ startOffset: start }) => start < startOffset)

@@ -285,7 +285,7 @@ function flushed(at: Step, { endOffset, generation }: { readonly endOffset: numb
   const { log } = state
   // The log was truncated since this write began. A later write reports what is on disk.
   if (generation !== log.generation || endOffset <= log.flushedOffset) return
-  assert(endOffset <= log.endOffset, `flushed up to ${endOffset}, and the log ends at ${log.endOffset}`)
+  assert(endOffset <= log.endOffset, `flushed offset ${endOffset} is above the metadata log end offset ${log.endOffset}`)
   log.flushedOffset = endOffset
   commitFlushed(at)
   reportFlush(at)

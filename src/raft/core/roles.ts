@@ -21,7 +21,7 @@ export function send({ state, effects }: Step, to: number, body: Body<RaftMessag
   effects.push({ type: 'send', message: { ...body, from, directoryId, to, epoch } as RaftMessage })
 }
 
-/** A random time between one and two election timeouts, in milliseconds. Longer on a busy machine, unless the leader is known to be gone. */
+/** A random wait between one and two election timeouts. It is longer on a busy machine, unless the leader is known to be gone. */
 export function electionWait({ state, random }: Step): number {
   return stretched(state.electionTimeoutMs, { delayMs: state.preferences.isLeaderGone ? 0 : delayOf(state) }) * (1 + random.fraction())
 }
@@ -64,7 +64,7 @@ export function emitLeaderChange({ state, effects }: Step): void {
 /** Moves to a higher epoch whose leader is not known yet, and saves `votedFor` as its vote. A running election timer is kept. */
 export function enterEpoch(step: Step, epoch: number, votedFor = -1): void {
   const { state, now } = step
-  assert(epoch > state.epoch, `epoch ${epoch} after ${state.epoch}`)
+  assert(epoch > state.epoch, `new Raft epoch ${epoch} is not above the current epoch ${state.epoch}`)
   const hadLeader = state.leaderId !== -1
   state.epoch = epoch
   state.votedFor = votedFor
@@ -105,8 +105,8 @@ export function loseLeader(state: RaftState): void {
 export function becomeFollower(step: Step, leaderId: number): void {
   const { state, now } = step
   if (state.leaderId === leaderId) return
-  assert(state.leaderId === -1 && leaderId !== state.nodeId, `epoch ${state.epoch} is led by ${state.leaderId} and by ${leaderId}`)
-  assert(state.role !== 'leader', `${state.nodeId} leads epoch ${state.epoch} and follows ${leaderId}`)
+  assert(state.leaderId === -1 && leaderId !== state.nodeId, `Raft epoch ${state.epoch} has two leaders: ${state.leaderId} and ${leaderId}`)
+  assert(state.role !== 'leader', `node ${state.nodeId} leads Raft epoch ${state.epoch}, so it cannot follow node ${leaderId}`)
   loseLeader(state)
   state.role = state.isVoter ? 'follower' : 'observer'
   state.leaderId = state.follower.lastLeaderId = leaderId

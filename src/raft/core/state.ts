@@ -212,7 +212,7 @@ export function createRaft(o: RaftOptions): RaftState {
   }
   for (const { baseOffset, epoch, payloads } of durable.batches) appendTo(log, { baseOffset, epoch, count: payloads.length })
   log.flushedOffset = log.endOffset
-  assert(lastEpochOf(log) <= durable.epoch, `the log holds epoch ${lastEpochOf(log)}, the vote is of ${durable.epoch}`)
+  assert(lastEpochOf(log) <= durable.epoch, `metadata log epoch ${lastEpochOf(log)} is above the stored vote's epoch ${durable.epoch}`)
   const hadOffset = durable.acknowledged?.find(each => isSameVoter(each, o))?.offset ?? 0
   return {
     nodeId: o.nodeId,

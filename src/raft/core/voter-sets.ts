@@ -28,7 +28,7 @@ export function forgetVotersFrom(step: Step, endOffset: number): void {
   const { voterSets } = step.state
   const kept = voterSets.filter(({ offset }) => offset < endOffset)
   if (kept.length === voterSets.length) return
-  assert(kept.length > 0, `no voters are known before ${endOffset}`)
+  assert(kept.length > 0, `truncating the metadata log to offset ${endOffset} would leave no voter set`)
   step.state.voterSets = kept
   adopt(step)
 }
@@ -48,7 +48,7 @@ function adopt(step: Step): void {
     lead(step)
     return
   }
-  assert(state.leaderId !== -1, `the log of a ${state.role} changes without a leader`)
+  assert(state.leaderId !== -1, `the voter set changed although this node knows no leader (role: ${state.role})`)
   state.role = state.isVoter ? 'follower' : 'observer'
 }
 

@@ -27,9 +27,10 @@ export function encodeAcks(brokerEpoch: number, acks: readonly PartitionAck[]): 
 /** @throws ProtocolError */
 export function decodeAcks(payload: Buffer): { brokerEpoch: number; acks: PartitionAck[] } {
   try {
-    const { type, version, fields } = unpack(payload, 'promises', MAX_BYTES)
+    const { type, version, fields } = unpack(payload, "a follower's acknowledged offsets", MAX_BYTES)
     const [brokerEpoch, list] = fields
-    if (type !== TYPE || version !== VERSION || !isInteger(brokerEpoch) || !Array.isArray(list)) throw new PackError('promises: malformed')
+    if (type !== TYPE || version !== VERSION || !isInteger(brokerEpoch) || !Array.isArray(list))
+      throw new PackError("a follower's acknowledged offsets have a malformed header or an unknown version")
     return { brokerEpoch, acks: (list as readonly Unpacked[]).map(readAck) }
   } catch (error) {
     if (error instanceof PackError) throw new ProtocolError(error.message)
@@ -40,7 +41,7 @@ export function decodeAcks(payload: Buffer): { brokerEpoch: number; acks: Partit
 function readAck(fields: Unpacked): PartitionAck {
   const [topicId, partition, leaderEpoch, ackableOffset] = Array.isArray(fields) ? (fields as readonly Unpacked[]) : []
   if (typeof topicId !== 'string' || !isInteger(partition) || !isInteger(leaderEpoch) || !isInteger(ackableOffset))
-    throw new PackError('promises: malformed')
+    throw new PackError("a follower's acknowledged offsets have a malformed partition entry")
   return { topicId, partition, leaderEpoch, ackableOffset }
 }
 

@@ -204,7 +204,10 @@ export class Fetcher {
         return
       case 'resetLog': {
         const fields = { ...nameOf(replica), logEndOffset: log.logEndOffset, at: effect.offset }
-        this.#env.logger.log('warn', 'started a log anew', fields)
+        this.#env.logger.log('warn', 'started a log anew', {
+          ...fields,
+          effect: "this replica had no offsets in common with its leader, so it is emptied and fetches from the leader's log start offset",
+        })
         this.#change(view, effect, () => log.truncateFullyAndStartAt(effect.offset))
         return
       }
@@ -351,10 +354,15 @@ export class Fetcher {
   async #saveAndTruncate(replica: LocalReplica, { partition, offset }: Effect<'saveAndTruncate'>): Promise<void> {
     const { log } = replica
     const { logEndOffset } = log
-    const to = log.localStartOffset === logEndOffset ? 'nowhere: they have left the disk' : await log.setAsideTail(offset)
+    const to =
+      log.localStartOffset === logEndOffset ? 'not saved: the records are no longer on the local disk' : await log.setAsideTail(offset)
     if (typeof to !== 'string') throw to
     const fields = { ...nameOf(replica), leaderId: this.leaderId, leaderEpoch: partition.leaderEpoch, from: offset, logEndOffset, to }
-    this.#env.logger.log('error', 'set aside acknowledged records that the leader does not have', fields)
+    this.#env.logger.log('error', 'set aside acknowledged records that the leader does not have', {
+      ...fields,
+      effect:
+        'the partition has lost these records, for example in an unclean election. This replica truncates its log to match the leader',
+    })
     await log.truncateTo(offset)
   }
 
@@ -374,7 +382,11 @@ export class Fetcher {
     const { topicId, highWatermark } = replica
     const { leaderEpoch } = partition
     const fields = { ...nameOf(replica), leaderId: this.leaderId, leaderEpoch, leaderEndOffset: endOffset, highWatermark }
-    if (isFirst) this.#env.logger.log('error', 'found acknowledged records that the leader does not have', fields)
+    if (isFirst)
+      this.#env.logger.log('error', 'found acknowledged records that the leader does not have', {
+        ...fields,
+        effect: 'this broker keeps the records for now, and asks the controller to elect a replica that has them',
+      })
     world.reportOldLeader({ ...self(), topicId, partition: replica.partition, leaderEpoch }).then(
       isReplaced => this.#step({ type: 'reported', partition, endOffset, isReplaced }),
       (error: Error) => this.#step({ type: 'reportFailed', partition, cause: error.message }),
@@ -383,7 +395,12 @@ export class Fetcher {
 
   #backOff(view: ReplicaView, { partition, ms, cause, isExpected }: Effect<'backOff'>): void {
     if (cause !== undefined) {
-      const fields = { ...nameOf(view.replica), leaderId: this.leaderId, cause }
+      const fields = {
+        ...nameOf(view.replica),
+        leaderId: this.leaderId,
+        cause,
+        effect: `replication of this partition is retried in ${ms} ms`,
+      }
       this.#env.logger.log(isExpected ? 'debug' : 'warn', 'could not follow', fields)
     }
     view.timer = this.#env.clock.setTimer(ms, () => this.#step({ type: 'pauseEnded', partition, waitMs: 0 }))

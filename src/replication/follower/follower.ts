@@ -545,7 +545,12 @@ function takeError(at: Step, partition: FollowedPartition, { errorCode, logStart
 function takeLocalStart(at: Step, partition: FollowedPartition, start: LocalStart | undefined): void {
   if (start !== undefined && start.localStartOffset > partition.replica.log.logEndOffset)
     at.effects.push({ type: 'beginAtLocalStart', partition, start })
-  else backOff(at, partition, { ms: at.state.settings.fetchBackoffMs, cause: 'its local start is not known', isExpected: true })
+  else
+    backOff(at, partition, {
+      ms: at.state.settings.fetchBackoffMs,
+      cause: "the leader's local log start offset is not known yet",
+      isExpected: true,
+    })
 }
 
 /**

@@ -82,11 +82,13 @@ export class FollowerFetches {
    * @throws KafkaError NOT_LEADER_OR_FOLLOWER if this broker is shutting down
    */
   async handle(payload: Buffer, peer: FollowerPeer): Promise<FollowerResponse> {
-    if (this.#closed) throw new KafkaError(NOT_LEADER_OR_FOLLOWER, 'The broker is closing')
-    if (payload.length < 2 || payload.readInt16BE(0) !== FOLLOWER_FETCH_VERSION) throw new ProtocolError('a fetch of an unknown version')
+    if (this.#closed) throw new KafkaError(NOT_LEADER_OR_FOLLOWER, 'The broker is shutting down')
+    if (payload.length < 2 || payload.readInt16BE(0) !== FOLLOWER_FETCH_VERSION)
+      throw new ProtocolError(`a follower's fetch request must have version ${FOLLOWER_FETCH_VERSION}`)
     const request = Fetch.req(FOLLOWER_FETCH_VERSION).decode(payload, 2, payload.length) as FetchRequest
     const { replicaId, replicaEpoch } = request.replicaState
-    if (replicaId !== peer.nodeId) throw new ProtocolError(`node ${peer.nodeId} fetches as replica ${replicaId}`)
+    if (replicaId !== peer.nodeId)
+      throw new ProtocolError(`node ${peer.nodeId} sent a fetch request with the replica id ${replicaId} instead of its own`)
     if (replicaEpoch < (this.#o.image().brokers.get(replicaId)?.brokerEpoch ?? -1)) return encode({ errorCode: STALE_BROKER_EPOCH })
     const session = this.#sessionFor(request, peer)
     if (typeof session === 'number') return encode({ errorCode: session })

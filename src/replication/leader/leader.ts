@@ -159,7 +159,7 @@ export function becomeLeader(
   },
   now: number,
 ): LeaderReplica {
-  assert(o.ackableOffset <= o.logEndOffset, `ackable offset ${o.ackableOffset} beyond log end ${o.logEndOffset}`)
+  assert(o.ackableOffset <= o.logEndOffset, `durable offset ${o.ackableOffset} is above the log end offset ${o.logEndOffset}`)
   const replica: LeaderReplica = {
     brokerId: o.brokerId,
     brokerEpoch: o.brokerEpoch,
@@ -200,7 +200,10 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       replica.ackableOffset = event.endOffset
       return advance(replica, now)
     case 'truncated':
-      assert(event.endOffset >= replica.highWatermark, `log cut at ${event.endOffset}, below the high watermark ${replica.highWatermark}`)
+      assert(
+        event.endOffset >= replica.highWatermark,
+        `log truncated to ${event.endOffset}, below the high watermark ${replica.highWatermark}`,
+      )
       replica.logEndOffset = event.endOffset
       replica.epochStartOffset = Math.min(replica.epochStartOffset, event.endOffset)
       while (replica.unseen.length > replica.firstUnseen && replica.unseen.at(-1)!.endOffset > event.endOffset) replica.unseen.pop()
@@ -345,7 +348,7 @@ function noteVisible(replica: LeaderReplica): void {
 // ----------------------------------------------------------------------------------------------------------------------------- followers
 
 function noteAppended(replica: LeaderReplica, event: { readonly endOffset: number; readonly sizeBytes: number }, now: number): void {
-  assert(event.endOffset > replica.logEndOffset, `appended up to ${event.endOffset}, log end was ${replica.logEndOffset}`)
+  assert(event.endOffset > replica.logEndOffset, `append ends at ${event.endOffset}, not above the log end offset ${replica.logEndOffset}`)
   // A follower that had all records until now is caught up, no matter how long ago the last append was.
   for (const follower of replica.followers.values()) {
     if (ackableOffsetOf(follower) < replica.logEndOffset) continue
@@ -361,7 +364,7 @@ function noteFetch(
   event: Extract<ReplicaEvent, { type: 'followerFetched' }>,
   now: number,
 ): readonly ReplicaEffect[] {
-  assert(event.fetchOffset <= replica.logEndOffset, `fetch at ${event.fetchOffset} validated, the log ends at ${replica.logEndOffset}`)
+  assert(event.fetchOffset <= replica.logEndOffset, `fetch offset ${event.fetchOffset} is above the log end offset ${replica.logEndOffset}`)
   const follower = replica.followers.get(event.follower.brokerId)
   const rejection = fence(follower, event.follower)
   if (follower === undefined || rejection !== undefined) return rejection ?? NOTHING

@@ -6,7 +6,7 @@ import { batchOf } from '../../log/lab.ts'
 import { inLab } from '../lab.ts'
 
 describe('a follower', () => {
-  test('that fetches before its leader has opened the log is completed when the leader leads', () =>
+  test('that fetches before its leader has opened the log gets a response when the leader leads', () =>
     inLab({ brokers: 2, minInsyncReplicas: 2 }, async lab => {
       lab.deaf.add(1)
       await lab.createTopic([[1, 2]])

@@ -148,5 +148,5 @@ describe('a log that a full disk cut short', () => {
 })
 
 test('an append that does not move the log end offset is an assertion error', () => {
-  expect(() => step(leader(), { type: 'appended', endOffset: 10, sizeBytes: 1 })).toThrow(/appended up to 10, log end was 10/)
+  expect(() => step(leader(), { type: 'appended', endOffset: 10, sizeBytes: 1 })).toThrow(/ends at 10, not above the log end offset 10/)
 })
