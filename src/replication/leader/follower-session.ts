@@ -557,15 +557,16 @@ function addStale({ stale }: FollowerSession, response: PendingResponse): void {
 }
 
 function takeRead({ session }: Step, { response, partition, position, replica, result }: Extract<SessionEvent, { type: 'read' }>): void {
+  // A newer request has listed the partition during the read. The follower would ignore even an error in this response, and never retry.
+  if (partition.position !== position) return
   if (typeof result === 'number') {
     partition.logCheck = { errorCode: result, logStartOffset: replica.log.logStartOffset }
     const refusal = refusalOf(session, partition)
     if (!session.isClosed) response.partitions.set(partition, refusal)
     return
   }
-  // Drop the result if, during the read, the follower has moved or removed the partition, or the leadership has ended.
-  if (partition.position !== position || partition.replica !== replica || partition.logCheck !== 'good' || replica.leader === undefined)
-    return
+  // Drop the result if, during the read, the follower has removed the partition, or the leadership has ended.
+  if (partition.replica !== replica || partition.logCheck !== 'good' || replica.leader === undefined) return
   // The next batch did not fit into this response.
   if (result.length === 0 && hasRecords(partition)) return
   session.ready.delete(partition)

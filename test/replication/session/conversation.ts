@@ -1,7 +1,7 @@
 // The leader's side of the fetch protocol as a conversation with follower 2. Events of one line come together, with `|` between them; a
 // request that waits is completed at the end of the line. Partitions are named p0, p1 …, and every record has one byte.
 import { LeaderEpochs } from '../../../src/log/state/epochs.ts'
-import { errorName } from '../../../src/protocol/errors.ts'
+import { errorName, OFFSET_OUT_OF_RANGE } from '../../../src/protocol/errors.ts'
 import {
   beginSession,
   type FetchedPartition,
@@ -61,7 +61,7 @@ export class SessionConversation {
   readonly #watched = new Map<LedReplica, FetchedPartition>()
   readonly #timers: { readonly atMs: number; readonly event: SessionEvent }[] = []
   /** Reads that wait for the disk, the oldest first. */
-  readonly #reads: (() => string[])[] = []
+  readonly #reads: ((errorCode?: number) => string[])[] = []
   #tookBytes = 0
   #isTurnAwaited = false
   #now = 0
@@ -122,7 +122,7 @@ export class SessionConversation {
         replica.isSlow = true
         return []
       case 'read':
-        return this.#reads.shift()!()
+        return this.#reads.shift()!(words[0] === 'failed' ? OFFSET_OUT_OF_RANGE : undefined)
       case 'rejects':
         replica.rejects = true
         return []
@@ -239,7 +239,8 @@ export class SessionConversation {
     const { position } = partition
     const replica = partition.replica as Replica
     const bytes = Math.min(maxBytes, replica.log.writtenOffset - position.fetchOffset)
-    const done = () => this.#step({ type: 'read', response, partition, position, replica, result: [Buffer.alloc(bytes)] })
+    const done = (errorCode?: number) =>
+      this.#step({ type: 'read', response, partition, position, replica, result: errorCode ?? [Buffer.alloc(bytes)] })
     if (!replica.isSlow) return done()
     this.#reads.push(done)
     return [`read p${partition.partition}`]
