@@ -59,6 +59,8 @@ export interface Clock {
   setTimer(delayMs: number, callback: () => void): Timer
   /** Calls back once, after the current event's work and before any later event. Use it to combine the results of one event. */
   turn(callback: () => void): void
+  /** Total milliseconds for which the event loop has waited with nothing to do. Undefined if that is not known. */
+  readonly idleMs?: (() => number) | undefined
 }
 
 export interface Timer {

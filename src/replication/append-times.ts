@@ -9,8 +9,8 @@ const SPACING_MS = 50
 export interface AppendTimesOptions {
   /** Whether to sample this replica's appends. False if no other replica waits for it, for example while it catches up. */
   readonly counts: (replica: LocalReplica) => boolean
-  /** Called with the time that an append took until it was durable here. */
-  readonly durable: (waitMs: number) => void
+  /** Called with the time that an append took until it was durable here, and the part of it in which the event loop was idle. */
+  readonly durable: (waitMs: number, idleMs: number) => void
   /** Called with the time that an append took until the high watermark passed it. */
   readonly replicated: (waitMs: number) => void
 }
@@ -19,7 +19,7 @@ export class AppendTimes {
   readonly disk: Stopwatch
   readonly replication: Stopwatch
 
-  constructor(clock: Pick<Clock, 'now'>, { counts, durable, replicated }: AppendTimesOptions) {
+  constructor(clock: Pick<Clock, 'now' | 'idleMs'>, { counts, durable, replicated }: AppendTimesOptions) {
     this.disk = new Stopwatch(clock, { counts, reached: ({ log }) => log.ackableOffset, took: durable })
     this.replication = new Stopwatch(clock, {
       counts: replica => replica.leader !== undefined && counts(replica),
@@ -42,16 +42,17 @@ export class AppendTimes {
 interface StopwatchOptions {
   readonly counts: (replica: LocalReplica) => boolean
   readonly reached: (replica: LocalReplica) => number
-  readonly took: (waitMs: number) => void
+  readonly took: (waitMs: number, idleMs: number) => void
 }
 
 class Stopwatch {
-  readonly #clock: Pick<Clock, 'now'>
+  readonly #clock: Pick<Clock, 'now' | 'idleMs'>
   readonly #o: StopwatchOptions
   #timed: { readonly replica: LocalReplica; readonly leaderEpoch: number; readonly endOffset: number } | undefined
   #startedMs = Number.NEGATIVE_INFINITY
+  #idleAtStartMs = 0
 
-  constructor(clock: Pick<Clock, 'now'>, options: StopwatchOptions) {
+  constructor(clock: Pick<Clock, 'now' | 'idleMs'>, options: StopwatchOptions) {
     this.#clock = clock
     this.#o = options
   }
@@ -70,12 +71,15 @@ class Stopwatch {
     const now = this.#clock.now()
     if (now < this.#startedMs + SPACING_MS || !this.#o.counts(replica)) return
     this.#startedMs = now
+    this.#idleAtStartMs = this.#clock.idleMs?.() ?? 0
     this.#timed = { replica, leaderEpoch: replica.leaderEpoch, endOffset: replica.log.logEndOffset }
   }
 
   progressed(replica: LocalReplica): void {
     if (this.#timed?.replica !== replica || this.#o.reached(replica) < this.#timed.endOffset) return
     this.#timed = undefined
-    this.#o.took(this.#clock.now() - this.#startedMs)
+    const waitMs = this.#clock.now() - this.#startedMs
+    const idleMs = (this.#clock.idleMs?.() ?? Number.POSITIVE_INFINITY) - this.#idleAtStartMs
+    this.#o.took(waitMs, Math.min(waitMs, idleMs))
   }
 }

@@ -3,7 +3,17 @@
 import type { Clock, Timer } from '../env.ts'
 import { PULSE_MS, type RunningTime, runningTime } from '../lateness.ts'
 import { processWide } from './process-wide.ts'
-import { clearInterval, clearTimeout, monotonicMs, nextTick, setImmediate, setInterval, setTimeout, wallTimeMs } from './time.ts'
+import {
+  clearInterval,
+  clearTimeout,
+  loopIdleMs,
+  monotonicMs,
+  nextTick,
+  setImmediate,
+  setInterval,
+  setTimeout,
+  wallTimeMs,
+} from './time.ts'
 
 /** The largest delay that setTimeout accepts. A longer timer waits in several steps. */
 const MAX_DELAY_MS = 2 ** 31 - 1
@@ -37,6 +47,8 @@ export function skipStandstills(): () => void {
 }
 
 export class RealClock implements Clock {
+  /** Bun and Deno do not measure it. */
+  readonly idleMs: Clock['idleMs'] = process.versions['bun'] || process.versions['deno'] ? undefined : loopIdleMs
   #turnCallbacks: (() => void)[] = []
   readonly #runTurn = () => this.#run()
 

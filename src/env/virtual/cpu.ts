@@ -23,6 +23,8 @@ export function workCostsOn(cores: number): WorkCosts {
 export interface Cpu {
   /** Virtual time at which the work that has begun is done. */
   busyUntil: number
+  /** The cost of all work so far. */
+  workedMs: number
   /** The first of the events that wait for the thread. Only this one is in the world's queue. */
   first: SimEvent | undefined
   /** The events that wait behind `first`. */

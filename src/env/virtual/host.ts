@@ -137,7 +137,7 @@ export class SimProcess {
    * so that code cannot compare monotonic times of two processes.
    */
   readonly monotonicStart: number
-  readonly cpu: Cpu = { busyUntil: 0, first: undefined, backlog: [] }
+  readonly cpu: Cpu = { busyUntil: 0, workedMs: 0, first: undefined, backlog: [] }
   alive = true
   /** Number of events that ran in this process. */
   eventCount = 0
@@ -158,7 +158,9 @@ export class SimProcess {
   /** Spends the time that this work costs on the host. */
   work(unit: keyof WorkCosts, count = 1): void {
     const costs = this.host.workCosts
-    if (costs !== undefined) this.cpu.busyUntil = this.now + costs[unit] * count
+    if (costs === undefined) return
+    this.cpu.busyUntil = this.now + costs[unit] * count
+    this.cpu.workedMs += costs[unit] * count
   }
 
   /** Schedules the completion of a disk operation, which a hang may hold back. */
@@ -194,6 +196,8 @@ class SimClock implements Clock {
     const { now, host, monotonicStart } = this.#process
     return now + monotonicStart - host.sleptMs
   }
+
+  readonly idleMs = (): number => this.now() - this.#process.cpu.workedMs
 
   setTimer(delayMs: number, callback: () => void): Timer {
     const late = this.#random.fraction() * this.#process.world.options.timerLateMs

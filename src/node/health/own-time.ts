@@ -6,6 +6,7 @@ import type { Clock, Timer } from '../../env/env.ts'
 const USUAL_MS = 2
 
 export class OwnTime {
+  readonly idleMs: Clock['idleMs']
   readonly #clock: Clock
   readonly #paused: (pauseMs: number) => void
   #pausedMs = 0
@@ -15,6 +16,7 @@ export class OwnTime {
 
   /** @param paused  called after each pause */
   constructor(clock: Clock, paused: (pauseMs: number) => void = () => {}) {
+    this.idleMs = clock.idleMs
     this.#clock = clock
     this.#paused = paused
   }

@@ -80,8 +80,8 @@ export class ProgressWatch {
     })
     this.#appendTimes = new AppendTimes(this.#ownTime, {
       counts: replica => this.#phase !== 'off' && this.#isAwaited(replica),
-      durable: waitMs => {
-        this.#note(this.#disk, waitMs)
+      durable: (waitMs, idleMs) => {
+        this.#note(this.#disk, waitMs, idleMs)
         // Only the short pulse tells a slow disk from short pauses.
         if (waitMs >= LONG_WAIT_MS) this.#partitionWaited('here')
       },
@@ -150,8 +150,8 @@ export class ProgressWatch {
     }
   }
 
-  #note(series: WaitSeries, waitMs: number): void {
-    if (!this.#settling.isUnderWay) noteWait(series, waitMs, this.#env.clock.now())
+  #note(series: WaitSeries, waitMs: number, idleMs = waitMs): void {
+    if (!this.#settling.isUnderWay) noteWait(series, waitMs, this.#env.clock.now(), idleMs)
   }
 
   /** The replicas of a demoted broker count as if they were in sync: they show whether its disk has healed. */

@@ -13,10 +13,15 @@ const OLDEST_MS = 30_000
 const STALLS = { leastMs: 1000, keptMs: 8000, count: 3 }
 
 /** Oldest first. */
-export type WaitSeries = { readonly endedMs: number; readonly waitMs: number }[]
+export type WaitSeries = { readonly endedMs: number; readonly waitMs: number; readonly idleMs: number }[]
 
-export function noteWait(series: WaitSeries, waitMs: number, now: number): void {
-  series.push({ endedMs: now, waitMs })
+/**
+ * @param idleMs  the part of the wait in which the node had nothing else to do. Only that part can make a series slow. Example: an append
+ *   waits behind 100 flushes, which start four at a time, once for each turn of a busy event loop. With turns of 20 ms, it takes 500 ms on
+ *   the fastest disk. The mean has the whole wait, so that busy nodes do not make an idle node look slow.
+ */
+export function noteWait(series: WaitSeries, waitMs: number, now: number, idleMs: number = waitMs): void {
+  series.push({ endedMs: now, waitMs, idleMs })
   forgetOld(series, now)
 }
 
@@ -28,7 +33,7 @@ export function summaryOf(series: WaitSeries, waitingMs: number, now: number): O
   forgetOld(series, now)
   const waits = [...series.map(({ waitMs }) => waitMs), ...(waitingMs >= LONG_WAIT_MS ? [waitingMs] : [])]
   if (waits.length === 0) return undefined
-  const long = waits.filter(ms => ms >= LONG_WAIT_MS)
+  const long = [...series.map(({ idleMs }) => idleMs), waitingMs].filter(ms => ms >= LONG_WAIT_MS)
   const stalls = long.filter(ms => ms >= STALLS.leastMs).length >= STALLS.count
   const isSlow = stalls || long.reduce((sum, ms) => sum + Math.min(ms, COUNTED_MS), 0) >= SLOW_TOTAL_MS
   return { meanMs: meanOf(waits), slowMs: isSlow ? meanOf(long) : 0 }

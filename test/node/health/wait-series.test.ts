@@ -4,10 +4,10 @@ import { noteWait, summaryOf, type WaitSeries } from '../../../src/node/health/w
 const times = (count: number, ...waitsMs: number[]) => Array.from({ length: count }, () => waitsMs).flat()
 
 /** The waits follow one another, and begin at least `everyMs` apart. */
-function summarise(waitsMs: number[], { everyMs = 50, waitingMs = 0, laterMs = 0 } = {}) {
+function summarise(waitsMs: number[], { everyMs = 50, waitingMs = 0, laterMs = 0, busyMs = 0 } = {}) {
   const series: WaitSeries = []
   let now = 0
-  for (const waitMs of waitsMs) noteWait(series, waitMs, (now += Math.max(waitMs, everyMs)))
+  for (const waitMs of waitsMs) noteWait(series, waitMs, (now += Math.max(waitMs, everyMs)), waitMs - busyMs)
   return summaryOf(series, waitingMs, now + waitingMs + laterMs)
 }
 
@@ -31,6 +31,13 @@ test.each([
   ['a disk that has healed 6 s ago', [...times(20, 400), ...times(120, 5)], {}],
 ])('not slow: %s', (_, waitsMs, options) => {
   expect(summarise(waitsMs, options)?.slowMs).toBe(0)
+})
+
+test.each([
+  [480, 0],
+  [200, 300],
+])('if the node works for %d ms of each wait of 500 ms, %d ms count against its disk', (busyMs, slowMs) => {
+  expect(summarise(times(20, 500), { busyMs })).toEqual({ meanMs: 500, slowMs })
 })
 
 test('the mean includes a long wait that has not ended', () => {

@@ -44,11 +44,13 @@ function processLogger(base: Logger, process: NodeProcess): Logger {
 }
 
 class ProcessClock implements Clock {
+  readonly idleMs: Clock['idleMs']
   readonly #base: Clock
   readonly #process: NodeProcess
   readonly #timers = new Set<Timer>()
 
   constructor(base: Clock, process: NodeProcess) {
+    this.idleMs = base.idleMs
     this.#base = base
     this.#process = process
     process.listen({

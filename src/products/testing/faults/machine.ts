@@ -49,6 +49,7 @@ export class MachineFaults {
       now: clock.now.bind(clock),
       setTimer: clock.setTimer.bind(clock),
       turn: clock.turn.bind(clock),
+      idleMs: clock.idleMs,
     }
   }
 }
