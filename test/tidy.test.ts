@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { ADVERTISED } from '../src/broker/advertised.ts'
 import { HANDLERS } from '../src/broker/api-table.ts'
+import { EVENT_TEXTS } from '../src/env/event-texts.ts'
 import { apiByKey } from '../src/protocol/api-table.ts'
 
 /** Hashes, ciphers and keys, as pure functions. */
@@ -460,6 +461,11 @@ describe('files', () => {
         .flatMap((line, index) => (clipped.test(line) ? [`${path}:${index + 1}: ${line.trim()}`] : [])),
     )
     expect(wrong).toEqual([])
+  })
+
+  test('every event that text logs reword is logged under that name', () => {
+    const others = sources.filter(path => path !== 'src/env/event-texts.ts')
+    expect([...EVENT_TEXTS.keys()].filter(event => !others.some(path => text.get(path)!.includes(`'${event}'`)))).toEqual([])
   })
 
   test('no left-overs land', () => {

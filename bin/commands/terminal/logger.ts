@@ -1,4 +1,5 @@
 // Log lines of commands that serve, as text or as JSON.
+import { eventText } from '../../../src/env/event-texts.ts'
 import { writeToStderr } from '../../../src/env/real/own-output.ts'
 import type { Logger, LogLevel } from '../../../src/index.ts'
 
@@ -20,7 +21,7 @@ export function loggerTo(write: (line: string) => void, least: LogLevel, json: b
       if (json) write(`${JSON.stringify({ time, level, event, ...plain })}\n`)
       else
         write(
-          `${time} ${level.padEnd(5)} ${event}${Object.entries(plain)
+          `${time} ${level.padEnd(5)} ${eventText(event)}${Object.entries(plain)
             .map(([key, value]) => ` ${key}=${word(value)}`)
             .join('')}\n`,
         )

@@ -3,6 +3,7 @@
 import { withoutSecrets } from '../../util/input/secrets.ts'
 import { visible } from '../../util/quote.ts'
 import type { Logger, LogLevel } from '../env.ts'
+import { eventText } from '../event-texts.ts'
 import { writeToStderr } from './own-output.ts'
 import { wallTimeMs } from './time.ts'
 
@@ -22,7 +23,8 @@ export function realLogger(options: LoggerOptions = {}): Logger {
   const { level = 'info', format = 'text', write = writeToStderr, wallTime = wallTimeMs } = options
   if (level === 'silent') return silentLogger
   const threshold = { level }
-  const line = format === 'json' ? jsonLine : textLine
+  const line: typeof textLine =
+    format === 'json' ? jsonLine : (timeMs, level, event, fields) => textLine(timeMs, level, eventText(event), fields)
   return {
     threshold,
     log(level, event, fields) {

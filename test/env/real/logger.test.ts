@@ -45,3 +45,12 @@ test.each(['text', 'json'] as const)('a log line as %s has no control character,
   realLogger({ format, write: line => lines.push(line) }).log('warn', `group ${name} left`, { name, all: [name], error: new Error(name) })
   expect(lines.join('')).toMatch(/^[ -~]+\n$/)
 })
+
+test.each([
+  ['text', 'INFO  truncated a log to match its leader\n'],
+  ['json', '"event":"cut a log to follow its leader"'],
+] as const)('text logs reword an event that is hard to read, and JSON logs keep its name: %s', (format, expected) => {
+  const lines: string[] = []
+  realLogger({ format, write: line => lines.push(line) }).log('info', 'cut a log to follow its leader')
+  expect(lines).toEqual([expect.stringContaining(expected)])
+})
