@@ -97,8 +97,8 @@ interface Place {
 }
 
 const KINDS: Partial<Record<Standing, string>> = {
-  another: 'It was empty, or is another one',
-  'older copy': 'It is an older copy of that one',
+  another: 'It was empty, or is a different archive',
+  'older copy': 'It is an older copy of that archive',
 }
 
 /** Returns undefined if the address is that of the cluster's archive, or of another cluster's. */
@@ -108,8 +108,9 @@ function addressText({ address, clusterId }: Place, standing: Standing | undefin
   const kind = standing && KINDS[standing]
   if (kind === undefined) return undefined
   return (
-    `${isNot}. ${kind}. The backup goes on there, but earlier restore points are missing, and no tiered record leaves a disk. ` +
-    `Check the address, and that its drive is mounted. Only if it is meant to be the new archive: ${handOverCommand(address, clusterId)}`
+    `${isNot}. ${kind}. The backup continues there, but earlier restore points are missing, and tiered topics keep all their local ` +
+    'segments. Check the address, and that its drive is mounted. If it really should be the new archive, run: ' +
+    `${handOverCommand(address, clusterId)}`
   )
 }
 
@@ -134,5 +135,5 @@ function remoteText({ address }: Place, replica: LocalReplica, unreadable: Remot
   const cause =
     damagedName === undefined ? `are not found in ${address}, so the partition is not backed up either` : `${damagedName} is damaged`
   const some = unreadable.some(({ startOffset }, i) => i > 0 && startOffset > unreadable[i - 1]!.endOffset) ? ' (some of them can)' : ''
-  return unreadableText(replica, range, `they have left the disk, and ${cause}${some}. Bring back the archive that has them`)
+  return unreadableText(replica, range, `they are no longer on local disk, and ${cause}${some}. Bring back the archive that has them`)
 }

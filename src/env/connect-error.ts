@@ -5,7 +5,7 @@ import { EnvError } from './env.ts'
 const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'refused the connection',
   ENOTFOUND: 'cannot be resolved: its name is unknown to this machine',
-  EAI_AGAIN: 'cannot be resolved: no name server answered this machine',
+  EAI_AGAIN: 'cannot be resolved: no DNS server responded',
   EHOSTUNREACH: 'cannot be reached from this machine: no route to the host',
   ENETUNREACH: 'cannot be reached from this machine: no route to its network',
 }

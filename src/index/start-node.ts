@@ -71,7 +71,7 @@ const OPTIONS = optionsOf(START_NODE_OPTIONS, {
     listeners: "Use config: { listeners: 'PLAINTEXT://HOST:PORT' }.",
     nodeId: "Use config: { 'node.id': 1 }.",
     nodes: "startCluster of 'ottla/testing' starts several nodes.",
-    topics: 'kafka.admin().createTopics([...]) makes topics.',
+    topics: 'kafka.admin().createTopics([...]) creates topics.',
     properties: 'Use config.',
   },
 })
@@ -171,7 +171,7 @@ export async function startNodeBehind(inFront: (env: Env) => Env, given: StartNo
   })
   served?.console.serves(node)
   const reopen = async (signal: AbortSignal): Promise<Node> => {
-    env.logger.log('warn', 'began to start again', { cause: 'the controller has another history of the metadata' })
+    env.logger.log('warn', 'began to start again', { cause: "this node's metadata log has diverged from the controller's" })
     const next = await holdWhile(() => Node.open(doors, { ...nodeOptions, signal }))
     served?.console.serves(next)
     nodes.set(running, next)

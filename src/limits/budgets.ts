@@ -36,7 +36,7 @@ export const MEMORY = {
     size: 36 * MIB,
     shrinks: true,
     per: 'node',
-    whenUsedUp: 'fetch requests wait for their time and get no records, so consumers ask again',
+    whenUsedUp: 'fetch requests wait until they time out and return no records, so consumers retry',
   },
   /** Responses that clients have not read. */
   unreadResponses: { size: 16 * MIB, per: 'node', whenUsedUp: 'a client that reads nothing for 15 seconds is disconnected' },
@@ -45,14 +45,14 @@ export const MEMORY = {
     size: 24 * MIB,
     shrinks: true,
     per: 'node',
-    whenUsedUp: 'more connections wait, the newest goes first, and handshakes of more than 2 s end one after another',
+    whenUsedUp: 'further connections wait, newest first, and handshakes that take more than 2 s are closed one by one',
   },
   /** Partitions of incremental fetch sessions (KIP-227). */
   fetchSessions: {
     size: 24 * MIB,
     shrinks: true,
     per: 'node',
-    whenUsedUp: 'no session begins or grows, and clients send full fetch requests',
+    whenUsedUp: 'fetch sessions are not created or extended, and clients send full fetch requests',
   },
   /** The newest records of all partitions. At most an eighth of the JavaScript heap. */
   newestRecords: { size: 64 * MIB, shrinks: true, per: 'node', whenUsedUp: 'older records are read from the segment files' },
@@ -61,7 +61,7 @@ export const MEMORY = {
   /** Records from the archive that consumers read or are about to, and the indexes of their segments. Only with tiered storage. */
   remoteRecords: { size: 40 * MIB, shrinks: true, per: 'node', whenUsedUp: 'consumers of archived records take turns' },
   /** Members of all groups. */
-  groupMembers: { size: 128 * MIB, per: 'node', whenUsedUp: 'new members get COORDINATOR_NOT_AVAILABLE, and clients ask again' },
+  groupMembers: { size: 128 * MIB, per: 'node', whenUsedUp: 'new members get COORDINATOR_NOT_AVAILABLE, and clients retry' },
   /** Fetched records that a follower has not written yet. */
   unwrittenFetches: {
     size: 32 * MIB,
@@ -80,9 +80,9 @@ export const MEMORY = {
   /** Requests of another node that are not answered yet. */
   requestsOfNode: { size: 64 * MIB, per: 'connection to a node', whenUsedUp: 'the connection is paused' },
   /** Requests that wait until another node reads. */
-  unsentToNode: { size: 64 * MIB, per: 'connection to a node', whenUsedUp: 'new requests to this node fail, and are repeated' },
+  unsentToNode: { size: 64 * MIB, per: 'connection to a node', whenUsedUp: 'new requests to this node fail, and are retried' },
   /** Requests that wait for a connection to another node. */
-  waitingForNode: { size: 8 * MIB, per: 'connection to a node', whenUsedUp: 'new requests to this node fail, and are repeated' },
+  waitingForNode: { size: 8 * MIB, per: 'connection to a node', whenUsedUp: 'new requests to this node fail, and are retried' },
 } as const satisfies Record<string, Budget>
 
 /** Approximate memory of a TLS connection that has not finished its handshake. */
@@ -101,21 +101,25 @@ export const TIME = {
    * After the lease of a leader has ended, as it does while a new controller is elected: the wait for its renewal. Batches of idempotent
    * producers that are in the log wait, and so do requests to coordinators.
    */
-  endedLease: { size: 2000, per: 'request', whenUsedUp: 'the client is sent to look for another leader or coordinator' },
+  endedLease: { size: 2000, per: 'request', whenUsedUp: 'the client is told to look for another leader or coordinator' },
   /** A leader asks the controller whether it still leads, before a response that costs a client its position. */
-  leadershipProof: { size: 2000, per: 'request', whenUsedUp: 'the partition gets NOT_LEADER_OR_FOLLOWER, and the client asks again' },
+  leadershipProof: { size: 2000, per: 'request', whenUsedUp: 'the partition gets NOT_LEADER_OR_FOLLOWER, and the client retries' },
   /** The first fetch requests of a share group wait until the offset at which it begins is stored. */
-  shareStart: { size: 5000, per: 'partition', whenUsedUp: 'the partition gets NOT_LEADER_OR_FOLLOWER, and the client asks again' },
+  shareStart: { size: 5000, per: 'partition', whenUsedUp: 'the partition gets NOT_LEADER_OR_FOLLOWER, and the client retries' },
   /** A produce request waits for a disk budget that is freeing space. */
   spaceInBudget: { size: 5000, per: 'request', whenUsedUp: 'its batches get KAFKA_STORAGE_ERROR, and clients send them again' },
   /** Asking all coordinators which records are read. */
-  groupPositions: { size: 2000, per: 'request', whenUsedUp: 'all records count as unread, and the question is repeated' },
+  groupPositions: { size: 2000, per: 'request', whenUsedUp: 'all records count as unread, and the request is retried' },
   /** The bytes that a follower with a disk budget has granted its leader, unless it renews the grant. */
-  diskGrant: { size: 10_000, per: 'leader', whenUsedUp: 'the leader appends without regard to that follower' },
+  diskGrant: { size: 10_000, per: 'leader', whenUsedUp: "the leader appends without checking that follower's disk budget" },
   /** Transactions neither begin nor end while the logs are cut for the archive. That usually takes four round trips between nodes. */
-  archivePause: { size: 1000, per: 'node', whenUsedUp: 'transactions go on, and the cut is taken again' },
+  archivePause: { size: 1000, per: 'node', whenUsedUp: 'transactions resume, and the restore point is attempted again' },
   /** A round of the archive waits for partitions with a large backlog. */
-  archiveBacklog: { size: 30_000, per: 'node', whenUsedUp: 'the manifest has these partitions as far as they are copied' },
+  archiveBacklog: {
+    size: 30_000,
+    per: 'node',
+    whenUsedUp: 'the manifest lists only the records of these partitions that are copied so far',
+  },
   /** A round of the archive waits for a broker. */
   archiveCopy: { size: 60_000, per: 'node', whenUsedUp: 'the manifest is written without the new records of that broker' },
   /** The last round of the archive when the node closes. */
@@ -133,14 +137,14 @@ export const SHARE_OF_FILES = {
     whenUsedUp: 'new connections replace the oldest ones that have not logged in, or are closed on arrival',
   },
   /** TLS connections that have not finished their handshake. */
-  handshakes: { size: 0.1, per: 'node', whenUsedUp: 'those that have waited longest are closed' },
+  handshakes: { size: 0.1, per: 'node', whenUsedUp: 'the connections that have waited longest are closed' },
   segmentFiles: { size: 0.2, per: 'node', whenUsedUp: 'unused files are closed, and a write waits until its file may be opened' },
 } as const satisfies Record<string, Budget>
 
 /** Sizes are shares of disk.budget, which limits the whole data directory (src/broker/disk-budget/). */
 export const DISK_BUDGET = {
   /** For commits, markers, metadata and compaction while new records are refused. At most 1 GiB. */
-  margin: { size: 1 / 8, per: 'node', whenUsedUp: 'a follower copies no more records; commits and metadata go on' },
+  margin: { size: 1 / 8, per: 'node', whenUsedUp: 'a follower stops replicating records; offset commits and metadata changes continue' },
   /** Kept free below the margin by deleting read records. At most 1 GiB. */
   headroom: { size: 1 / 16, per: 'node', whenUsedUp: 'new records wait, or the oldest are deleted unread (disk.budget.policy)' },
   /** One segment; less with more than eight logs. */
@@ -149,14 +153,18 @@ export const DISK_BUDGET = {
 
 export const COUNTS = {
   /** Idempotent producers that the logs remember. Each takes about 400 bytes. */
-  producers: { size: 500_000, per: 'node', whenUsedUp: 'those silent for longest are forgotten, as if they had expired' },
+  producers: { size: 500_000, per: 'node', whenUsedUp: 'the producers that have been idle longest are forgotten, as if they had expired' },
   /** With more of them, writing a snapshot would take many milliseconds. */
-  producersOfPartition: { size: 100_000, per: 'partition', whenUsedUp: 'those silent for longest are forgotten, as if they had expired' },
+  producersOfPartition: {
+    size: 100_000,
+    per: 'partition',
+    whenUsedUp: 'the producers that have been idle longest are forgotten, as if they had expired',
+  },
   /** Partitions that members of share groups read, each member counted. */
   sharedPartitions: {
     size: 50_000,
     per: 'node',
-    whenUsedUp: 'share sessions neither begin nor grow, and their members ask again',
+    whenUsedUp: 'share sessions are not created or extended, and their members retry',
   },
   /** Writes to dead letter topics of share groups. Each takes up to a few MiB. */
   deadLetterWrites: { size: 4, per: 'node', whenUsedUp: 'failed records wait in their partitions' },
@@ -167,9 +175,9 @@ export const COUNTS = {
   /** Partitions for which fetch requests wait. */
   awaitedPartitions: { size: 100_000, per: 'node', whenUsedUp: 'fetch requests for more than 100 partitions are answered at once' },
   /** Heartbeats a second from members of consumer, share and streams groups, beyond those of the configured interval. */
-  earlyHeartbeats: { size: 40, per: 'node', whenUsedUp: 'the members get longer intervals, and learn of a rebalance later' },
+  earlyHeartbeats: { size: 40, per: 'node', whenUsedUp: 'the members get longer heartbeat intervals, and learn of a rebalance later' },
   /** The same from members that wait for partitions, or have to give some up. */
-  waitingHeartbeats: { size: 100, per: 'node', whenUsedUp: 'these members get longer intervals' },
+  waitingHeartbeats: { size: 100, per: 'node', whenUsedUp: 'these members get longer heartbeat intervals' },
 } as const satisfies Record<string, Budget>
 
 /** Approximate memory use of a node without partitions and clients. */

@@ -11,7 +11,7 @@ export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; read
     advice: 'Let the groups read and commit, delete groups or records that nobody needs, or raise --max-disk.',
   },
   unknown: {
-    cause: 'a coordinator or leader does not respond, so no records can be deleted as read',
+    cause: 'a coordinator or leader does not respond, so the broker cannot tell which records have been read',
     advice: 'Start the brokers that are down, and upgrade those that run 0.2.0.',
   },
   kept: {
@@ -19,21 +19,22 @@ export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; read
     advice: 'Delete topics, empty logs/set-aside, or raise --max-disk.',
   },
   transaction: {
-    cause: 'an open transaction keeps all records from its start on',
+    cause: 'an open transaction prevents the deletion of all records after its first offset',
     advice:
       'Let its producer end it, or wait for its timeout; `ottla transaction list` shows it. Use smaller transactions, or raise --max-disk.',
   },
   aborted: {
-    cause: 'a group has not committed past the records of an aborted transaction',
+    cause: 'a group has not committed an offset after the records of an aborted transaction',
     advice:
-      'Some clients never do. If the group has handled all records, stop it and run: ottla group reset-offsets GROUP --topic TOPIC:PARTITION --to-latest --execute',
+      'Some clients never commit such an offset. If the group has handled all records, stop it and run: ottla group reset-offsets GROUP --topic TOPIC:PARTITION --to-latest --execute',
   },
   archive: {
-    cause: 'records of topics with tiered storage leave the disk only when they are archived',
-    advice: 'See `ottla archive status`. If the archive is well, turn remote.log.copy.disable off, write more slowly, or raise --max-disk.',
+    cause: 'records of tiered topics cannot be deleted from local disk until they are archived',
+    advice:
+      'See `ottla archive status`. If the archive is healthy, turn remote.log.copy.disable off, write more slowly, or raise --max-disk.',
   },
   segment: {
-    cause: 'read records share a large segment with unread ones, and only whole segments are deleted',
+    cause: 'records that were read share a large segment with unread ones, and only whole segments are deleted',
     advice: 'Let the groups read and commit up to that offset, or raise --max-disk until they have.',
   },
 }
@@ -56,7 +57,7 @@ export function holderText({ groupId, topic, bytes }: DiskBudgetReport['holders'
 }
 
 export function lostText({ topic, partition, offset, logStartOffset }: LostRecords): string {
-  return `${topic}-${partition} stands at ${grouped(offset)}, but records before ${grouped(logStartOffset)} were deleted`
+  return `its offset in ${topic}-${partition} is ${grouped(offset)}, but records before ${grouped(logStartOffset)} were deleted`
 }
 
 function grouped(offset: number): string {

@@ -124,7 +124,7 @@ export class DiskSpace implements AppendSpace {
     const { clock, logger } = this.#env
     if (this.#refusalOfMetadata === undefined)
       logger.log('error', 'refused produce: metadata cannot be written to the disk', { error: error.message })
-    const text = `The broker cannot write metadata to its disk (${error.code}). Free space, or raise the quota`
+    const text = `The broker cannot write metadata to its disk (${error.code}). Free up space, or raise the quota`
     this.#metadataRefusal = { text, until: clock.now() + REFUSED_AFTER_TRY_MS }
     await sleep(clock, CHECK_WHILE_REFUSED_MS)
     return !this.#o.isClosing()
@@ -150,7 +150,7 @@ export class DiskSpace implements AppendSpace {
     this.#env.logger.log('info', 'refused a metadata change: the disk is nearly full', { freeBytes, neededBytes: bytes })
     throw new KafkaError(
       KAFKA_STORAGE_ERROR,
-      `The broker's disk has ${freeBytes} bytes left, metadata changes need ${bytes}. Free space, or delete topics.`,
+      `The broker's disk has ${freeBytes} bytes left, but metadata changes need ${bytes}. Free up space, or delete topics.`,
     )
   }
 

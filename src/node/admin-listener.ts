@@ -84,7 +84,8 @@ function adminNode(env: Env, { config, member: { identity, publisher, controller
       return publisher.image
     },
     certificates: {
-      prepare: async () => 'Only a broker can change the settings of its certificates. For an admin listener, replace the files.',
+      prepare: async () =>
+        'Only a broker can change its certificate settings dynamically. For an admin listener, replace the certificate files.',
       settled: async () => {},
     },
     async afterApplied(answer) {

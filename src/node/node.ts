@@ -128,7 +128,7 @@ export class Node {
 
   /** The parts that request handlers use, for tests and simulators. The node must be a broker. */
   get broker(): Broker {
-    assert(this.#role !== undefined, `node ${this.nodeId} is no broker`)
+    assert(this.#role !== undefined, `node ${this.nodeId} is not a broker`)
     return this.#role.broker
   }
 

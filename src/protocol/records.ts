@@ -101,7 +101,8 @@ export interface OpenBatch {
  */
 export function openBatch(b: Buffer, p: number, limits: { maxBytes: number }): OpenBatch {
   checkFraming(b, p)
-  if (!batch.crcIsValid(b, p)) throw new ProtocolError(`batch with checksum ${batch.crc(b, p)}, its bytes have ${batch.computeCrc(b, p)}`)
+  if (!batch.crcIsValid(b, p))
+    throw new ProtocolError(`the batch has checksum ${batch.crc(b, p)}, but the computed checksum is ${batch.computeCrc(b, p)}`)
   const { bytes, start, end } = openBody(b, p, limits)
   const baseTimestamp = batch.baseTimestamp(b, p)
   return {
@@ -345,10 +346,10 @@ function writeBlob(b: Buffer, p: number, blob: Uint8Array | null): number {
 /** @throws ProtocolError unless there is a whole v2 batch at `p` */
 function checkFraming(b: Buffer, p: number): void {
   const left = b.length - p
-  if (left < BATCH_HEADER_BYTES) throw new ProtocolError(`a batch header in ${left} bytes`)
+  if (left < BATCH_HEADER_BYTES) throw new ProtocolError(`the batch header is truncated: only ${left} bytes are left`)
   const size = batch.batchSize(b, p)
-  if (size < BATCH_HEADER_BYTES || size > left) throw new ProtocolError(`a batch of ${size} bytes in ${left}`)
-  if (batch.magic(b, p) !== batch.BATCH_MAGIC) throw new ProtocolError(`a batch of magic ${batch.magic(b, p)}, only 2 is known`)
+  if (size < BATCH_HEADER_BYTES || size > left) throw new ProtocolError(`the batch declares ${size} bytes, and ${left} are left`)
+  if (batch.magic(b, p) !== batch.BATCH_MAGIC) throw new ProtocolError(`the batch has magic ${batch.magic(b, p)}, but only 2 is supported`)
 }
 
 function safe(value: number, what: string): number {
@@ -388,7 +389,8 @@ export class RecordWalk implements RecordView {
 
   /** @throws ProtocolError if bytes start…end are too few for this many records */
   constructor(bytes: Buffer, start: number, end: number, count: number) {
-    if (count < 0 || count * MIN_RECORD_BYTES > end - start) throw new ProtocolError(`a batch of ${count} records in ${end - start} bytes`)
+    if (count < 0 || count * MIN_RECORD_BYTES > end - start)
+      throw new ProtocolError(`invalid record count ${count} for a batch of ${end - start} bytes`)
     this.#bytes = bytes
     this.#count = count
     this.#bodyEnd = end

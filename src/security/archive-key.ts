@@ -28,9 +28,10 @@ export async function readArchiveKey({ disk, userFiles = disk }: Pick<Env, 'disk
     if (!(error instanceof EnvError)) throw error
     throw unusable(error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.message}`, error)
   }
-  if (bytes.length > MAX_FILE_BYTES) throw unusable(`has more than ${MAX_FILE_BYTES} bytes, so it is no key`)
+  if (bytes.length > MAX_FILE_BYTES) throw unusable(`has more than ${MAX_FILE_BYTES} bytes, which is too large for a key`)
   const { length } = materialOf(bytes)
-  if (length < MIN_BYTES) throw unusable(`has ${length} characters, and needs ${MIN_BYTES}. Make a key with: openssl rand -base64 32`)
+  if (length < MIN_BYTES)
+    throw unusable(`has ${length} characters, but needs at least ${MIN_BYTES}. Generate a key with: openssl rand -base64 32`)
   return archiveKeyOf(bytes)
 }
 

@@ -21,7 +21,7 @@ export class PackError extends Error {
 
 /** The error for a type or version that this release does not know. */
 export function newerError(what: string, { type, version }: { readonly type: number; readonly version: number }): PackError {
-  const text = `${what} of type ${type} version ${version} is not known here: it was written by a newer Ottla; start that version`
+  const text = `${what} of type ${type} version ${version} is unknown to this release: it was written by a newer Ottla; start that version`
   return new PackError(text, { isNewer: true })
 }
 
@@ -60,7 +60,7 @@ export function unpack(
 function checkValue(value: unknown, what: string, depth: number): void {
   if (value === null || typeof value === 'boolean' || typeof value === 'number' || typeof value === 'string') return
   if (Buffer.isBuffer(value)) return
-  if (!Array.isArray(value)) throw new PackError(`${what}: holds a value of a kind we never write`)
+  if (!Array.isArray(value)) throw new PackError(`${what}: contains a value of an unsupported type`)
   if (depth >= MAX_DEPTH) throw new PackError(`${what}: nested deeper than ${MAX_DEPTH}`)
   for (const element of value) checkValue(element, what, depth + 1)
 }

@@ -38,7 +38,7 @@ describe('a node with tls: true', () => {
     expect(node.listeners.map(({ name }) => name)).toEqual(['SSL'])
     await writes({ bootstrapServers, tls: tls! })
     await writes({ bootstrapServers: `localhost:${node.port}`, tls: { ca: [Buffer.from(tls!.ca)] } })
-    expect(await refusal({ bootstrapServers, tls: true })).toMatch(/is not trusted: the authority of its certificate is not among/)
+    expect(await refusal({ bootstrapServers, tls: true })).toMatch(/is not trusted: its certificate is not signed by a trusted CA/)
     expect(await refusal({ bootstrapServers })).not.toBe('')
   })
 
@@ -141,7 +141,7 @@ describe('a node with certificates from files', () => {
     const { bootstrapServers } = node
     const sasl = { mechanism: 'plain', username: 'alice', password: 'secret' } as const
     expect(await refusal({ bootstrapServers, sasl, tls: { ca: authority.cert } })).not.toBe('')
-    await expect.poll(() => advice.join(), { timeout: 10_000 }).toContain('this listener wants a certificate of each client')
+    await expect.poll(() => advice.join(), { timeout: 10_000 }).toContain('this listener requires a client certificate')
     const client = certify(authority, { name: 'client', names: [], ...validity() })
     await writes({ bootstrapServers, sasl, tls: { ca: authority.cert, ...client } })
   })
@@ -165,7 +165,7 @@ describe('a node with certificates from files', () => {
 
   test('does not start if it wants certificates of clients, but trusts no authority', async () => {
     const tls = { ...certificate(), clientAuth: 'required' } as const
-    await expect(startNode({ memory: true, tls })).rejects.toThrow('no authority is trusted: set ssl.truststore.location')
+    await expect(startNode({ memory: true, tls })).rejects.toThrow('no CA is trusted: set ssl.truststore.location')
   })
 
   test.each([

@@ -50,7 +50,7 @@ test('an embedded cluster shows a given certificate', async () => {
 test('a client connects with TLS if the addresses say so', async () => {
   await using node = await startNode({ memory: true, tls: true })
   await using kafka = new Kafka({ bootstrapServers: `SSL://${node.bootstrapServers}`, onConnectivity: () => {} })
-  await expect(kafka.admin({ timeoutMs: 1000 }).listTopics()).rejects.toThrow('authority')
+  await expect(kafka.admin({ timeoutMs: 1000 }).listTopics()).rejects.toThrow('not signed by a trusted CA')
 })
 
 describe('a node with users', () => {

@@ -33,7 +33,7 @@ test('every directory contains its identity, the voters with their addresses, an
 test('a directory that belongs to a node already is refused and not changed', async () => {
   const world = env()
   const clusterId = await prepareCluster(world, [planned(1, true)])
-  await expect(prepareCluster(world, [planned(1, true)])).rejects.toThrow("/cluster/node-1 is a node's already")
+  await expect(prepareCluster(world, [planned(1, true)])).rejects.toThrow('/cluster/node-1 already belongs to a node')
   const meta = await world.kv.open('/cluster/node-1/meta')
   expect(await openIdentity(world, { directory: '/cluster/node-1', meta, nodeId: 1, alone: true })).toMatchObject({ clusterId })
 })

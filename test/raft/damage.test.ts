@@ -140,7 +140,7 @@ test('data of a newer release is not reported as damage, and the message does no
   expect(await refusal(env)).toMatchObject({
     code: 'EEXIST',
     message:
-      '/data cannot be read: metadata log at 0 of type 1 version 2 is not known here: it was written by a newer Ottla; start that version.',
+      '/data cannot be read: metadata log at 0 of type 1 version 2 is unknown to this release: it was written by a newer Ottla; start that version.',
   })
 })
 

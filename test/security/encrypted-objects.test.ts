@@ -103,7 +103,7 @@ describe('a key file', () => {
   test.each([
     ['does not exist', undefined],
     ['has 0 characters', Buffer.from('\n')],
-    ['has 6 characters, and needs 32. Make a key with', Buffer.from('secret')],
+    ['has 6 characters, but needs at least 32. Generate a key with', Buffer.from('secret')],
     ['has more than 16384 bytes', Buffer.alloc(20_000, 'a')],
   ])('is refused if it %s', async (cause, bytes) => {
     await expect(keyIn(bytes)).rejects.toThrow(`the key file /key ${cause}`)

@@ -42,7 +42,7 @@ export async function readEnvelope<Fields>(store: ObjectStore, kind: EnvelopeKin
   })
   const end = bytes.length - CHECKSUM_BYTES
   const { type, version, fields } = unpack(bytes.subarray(0, end), name, end)
-  if (type !== TYPES[kind]) throw damaged(store, name, `it is no ${kind}`)
+  if (type !== TYPES[kind]) throw damaged(store, name, `it is not a valid ${kind}`)
   if (version !== VERSION) throw newerError(`The ${kind} ${name}`, { type, version })
   return fields as Fields
 }

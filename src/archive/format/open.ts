@@ -47,7 +47,7 @@ export async function openArchive(env: Env, place: ArchivePlace): Promise<Opened
   try {
     const { writerEpoch, highestEpoch } = await newestWriterEpoch(plain)
     if (highestEpoch === 0)
-      throw new EnvError('ENOENT', `There is no archive at ${plain.address}. Name the address that its cluster has as --archive.`)
+      throw new EnvError('ENOENT', `There is no archive at ${plain.address}. Use the address that the cluster was given with --archive.`)
     if (writerEpoch === undefined) throw new EnvError('ECORRUPT', `All objects under writers/ in ${plain.address} are damaged.`)
     checkKeyOf(stores, writerEpoch)
     return { ...stores, writerEpoch, highestEpoch, removedTopics: await removedTopicsOf(plain) }
@@ -63,12 +63,12 @@ export function checkKeyOf({ plain: { address }, keyId }: ArchiveStores, writerE
   if (writerEpoch.keyId === null)
     throw new EnvError(
       'ENOKEY',
-      `${address} is not encrypted. Leave out --archive-key-file, or begin an encrypted archive at another address.`,
+      `${address} is not encrypted. Leave out --archive-key-file, or start an encrypted archive at another address.`,
     )
   const needed = `${address} is encrypted with the key ${writerEpoch.keyId}`
   throw new EnvError(
     'ENOKEY',
-    keyId === null ? `${needed}. Name its file with --archive-key-file.` : `${needed}, but the key file holds the key ${keyId}.`,
+    keyId === null ? `${needed}. Pass the key file with --archive-key-file.` : `${needed}, but the key file holds the key ${keyId}.`,
   )
 }
 

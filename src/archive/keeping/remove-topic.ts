@@ -35,7 +35,7 @@ export interface Removal {
 
 /** @throws EnvError EINVAL if the topic cannot be removed; the errors of the store */
 export async function findTopic({ store }: OpenedArchive, name: string): Promise<FoundTopic> {
-  if (isInternalTopic(name)) throw new EnvError('EINVAL', `${name} is an internal topic, without which no cluster can be restored.`)
+  if (isInternalTopic(name)) throw new EnvError('EINVAL', `${name} is an internal topic, which every restore needs.`)
   const objects = new Set<string>()
   for await (const entries of readHistory(store, await manifestNamesOf(store)))
     for (const { manifest } of entries) if (manifest) objects.add(manifest.metadata)

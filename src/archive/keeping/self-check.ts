@@ -179,7 +179,7 @@ export class SelfCheck {
       else if (await repairFromStore(stores.store, damage)) {
         if (damage.kind !== 'one of two' || !damage.isMissing) tell(damage, 'it is stored again')
       } else if (damage.kind === 'both of two' && this.#concernsNewest(damage)) {
-        tell(damage, 'the newest restore point is stored anew')
+        tell(damage, 'the newest restore point is written again')
         renew()
       }
     }
@@ -191,7 +191,12 @@ export class SelfCheck {
       for (const { topicId, partition, extent } of inNewest) this.#lost.set(placeOf(extent), { topicId, partition, extent })
       if (left.length === 0) tell(extents[0]!, 'it is stored again')
       else if (!isKnown)
-        tell(extents[0]!, inNewest.length > 0 ? 'no disk has the same bytes' : 'only earlier restore points lack these records')
+        tell(
+          extents[0]!,
+          inNewest.length > 0
+            ? 'it cannot be repaired, because no broker has the same bytes on disk'
+            : 'only earlier restore points lack these records',
+        )
     }
   }
 

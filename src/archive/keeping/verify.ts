@@ -233,7 +233,10 @@ class Check {
     follow(this.#judged, manifest)
     const holes = this.#keptOf(manifest.changed)
       .filter(change => !isCovered(partitionIn(this.#judged, change)!))
-      .map(({ topicId, partition }) => `${manifestName(manifest)} has a hole in partition ${partition} of the topic with the id ${topicId}`)
+      .map(
+        ({ topicId, partition }) =>
+          `${manifestName(manifest)} has an offset gap in partition ${partition} of the topic with the id ${topicId}`,
+      )
     if (this.#lost.size === 0) return holes
     const keys = this.#keptOf([...partitionsIn(this.#judged)]).flatMap(({ extents }) => extents.map(keyOf))
     return [...holes, ...[manifest.metadata, ...keys].flatMap(key => this.#lost.get(key) ?? [])]

@@ -137,7 +137,7 @@ export class ArchiveAddress {
     if (!isAccepted(standing)) {
       // An older copy parts from its original here.
       const other = identity === undefined ? await this.#firstIdentity() : identity.id === known?.id ? this.#newIdentity() : identity
-      if (other.id === known?.id) throw new EnvError('EBUSY', `${this.#o.stores.plain.address} has come back at this moment`)
+      if (other.id === known?.id) throw new EnvError('EBUSY', `${this.#o.stores.plain.address} has just become available again`)
       if (other !== identity) await this.#putIdentity(other)
       this.#standing = standing === 'empty' ? 'another' : standing
       return

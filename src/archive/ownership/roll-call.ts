@@ -30,7 +30,10 @@ export async function isWriterAlive({ clock, random }: Asker, store: ObjectStore
     if (question !== undefined) nonces.push(question.nonce)
     if (answer !== undefined && nonces.includes(answer.nonce)) return removeBoth(store).then(() => true)
     if (question === undefined)
-      throw new EnvError('EBUSY', `the question to the last writer of ${store.address} has vanished, and is asked again`)
+      throw new EnvError(
+        'EBUSY',
+        `the check whether the last writer of ${store.address} is still running was interrupted, and will be retried`,
+      )
   }
   await removeBoth(store)
   return false

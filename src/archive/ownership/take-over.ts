@@ -52,7 +52,7 @@ export async function checkTakeOver(stores: ArchiveStores, candidate: Candidate,
       ? await whyRefused(stores, candidate, writerEpoch, o)
       : `${address} is the archive of another cluster, ${writerEpoch.clusterId}`
   if (cause === undefined) return
-  const advice = `Name another archive, or let this cluster continue it: ${handOverCommand(address, clusterId)}`
+  const advice = `Use another archive, or let this cluster take it over: ${handOverCommand(address, clusterId)}`
   throw new EnvError('EEXIST', `${cause}, so nothing is written. ${advice}`)
 }
 
@@ -72,7 +72,7 @@ async function whyRefused(stores: ArchiveStores, candidate: Candidate, writerEpo
     if (broker.nodeId === nodeId || image.offset > broker.brokerEpoch) await memory.change({ refusal: { epoch, writerId } })
     return otherCopy
   }
-  const olderData = `${otherCopy}. It has newer data than this one, which \`ottla restore\` brings back`
+  const olderData = `${otherCopy}. The archive has newer data than this cluster; \`ottla restore\` recovers it`
   // A copy may have given the same broker epoch to another process.
   const hasStopped = brokers.get(broker.nodeId)?.stoppedBrokerEpoch === broker.brokerEpoch
   if (hasStopped && !(o.isKnown && isForgotten(writerEpoch, brokers))) return undefined
@@ -90,7 +90,7 @@ async function whyRefused(stores: ArchiveStores, candidate: Candidate, writerEpo
   const { incarnationId, fenced } = image.brokers.get(broker.nodeId) ?? {}
   if (incarnationId === broker.incarnationId && !fenced)
     throw new EnvError('EBUSY', `broker ${broker.nodeId} writes to ${stores.plain.address}`)
-  const cause = `${otherCopy}, and ran when this one started`
+  const cause = `${otherCopy}, and was still running when this copy started`
   await memory.change({ refusal: { epoch, writerId, cause } })
   return cause
 }

@@ -76,7 +76,7 @@ export async function findDamage(archive: RestoreArchive, log: ArchivedPartition
   const parts: (Extent | Hole)[] = []
   let [offset, isDamaged] = [log.logStartOffset, !isCovered(log)]
   const skipTo = (endOffset: number): void => {
-    const cause = `${store.address} names no object with these offsets`
+    const cause = `${store.address} has no object with these offsets`
     if (offset < endOffset) parts.push({ firstOffset: offset, lastOffset: endOffset - 1, cause, mayHideMarker: true })
   }
   for (const listed of log.extents) {

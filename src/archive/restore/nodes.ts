@@ -112,7 +112,7 @@ export async function refuseUsedDirectory(disk: Disk, directory: string): Promis
   if (found.length === 0) return
   throw new EnvError(
     'EEXIST',
-    `${directory} is not empty (${found.slice(0, 5).join(', ')}). A restore never overwrites anything: name an empty or a new directory.`,
+    `${directory} is not empty (${found.slice(0, 5).join(', ')}). A restore never overwrites anything: use an empty or a new directory.`,
   )
 }
 

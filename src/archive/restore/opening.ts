@@ -8,7 +8,7 @@ import { MANIFESTS, SEGMENTS, TAILS } from '../format/names.ts'
 import { type ArchivePlace, openArchive, openStores, removedTopicsOf } from '../format/open.ts'
 import { newestWriterEpoch } from '../format/writer-epochs.ts'
 
-export const SKIP_ADVICE = '--skip-damaged restores all that is intact, and lists what is missing.'
+export const SKIP_ADVICE = '--skip-damaged restores everything that is intact, and lists what is missing.'
 
 /** The store has answered, and has no records at this address. A script may start an empty cluster then, and after no other error. */
 export class NoBackupError extends EnvError {

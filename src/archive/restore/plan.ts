@@ -132,9 +132,12 @@ function namesFor(choice: string | RegExp, all: readonly string[], { manifest }:
   const names = all.filter(name => (isName ? name === choice : name.search(choice) !== -1))
   if (names.length > 0) return names
   if (isName && isInternalTopic(choice))
-    throw new EnvError('ENOENT', `'${choice}' is an internal topic, and cannot be chosen. Groups come back with the topics that they read.`)
+    throw new EnvError(
+      'ENOENT',
+      `'${choice}' is an internal topic, and cannot be chosen. Groups are restored with the topics that they read.`,
+    )
   const what = isName ? `no topic '${choice}'` : `no topic that matches ${choice}`
-  const advice = 'If it was deleted, name an earlier time. A preview without topics lists them all.'
+  const advice = 'If it was deleted, choose an earlier time. To list all topics, run a preview without choosing any.'
   throw new EnvError('ENOENT', `At ${new Date(manifest.timeMs).toISOString()} the cluster had ${what}. ${advice}`)
 }
 

@@ -44,7 +44,10 @@ async function restoreFrom(env: Env, archive: RestoreArchive, options: ArchiveRe
   if (options.executes && options.acceptsInconsistent !== true) refuseHalfTransactions(plan.source)
   if ('cluster' in target) return restoreIntoCluster(env, plan, { ...options, ...target })
   if (plan.source.missingUsers?.cause === 'wrong cluster secret')
-    throw new EnvError('ENOKEY', 'The cluster secret is not that of the archived cluster. Without one, the restore leaves its users out.')
+    throw new EnvError(
+      'ENOKEY',
+      'The cluster secret does not match that of the archived cluster. If you omit the secret, the restore skips the users.',
+    )
   const shape = { ...options, nodeCount: 'nodes' in target ? target.nodes.length : target.nodeCount }
   const nowMs = env.clock.wallTime()
   const report = reportOf(plan, topicsOfCluster(plan, shape, nowMs).slice(0, plan.topics.length), nowMs)
@@ -58,7 +61,7 @@ function refuseHalfTransactions({ consistent, image }: Source): void {
   if (consistent !== undefined || !image.topics.has(TRANSACTIONS_TOPIC)) return
   throw new EnvError(
     'ENOENT',
-    'The archive has no consistent restore point up to this time, so transactions could come back in half. ' +
-      'Name a later time, or take that risk with --accept-inconsistent.',
+    'The archive has no consistent restore point up to this time, so transactions could be restored only in part. ' +
+      'Choose a later time, or take that risk with --accept-inconsistent.',
   )
 }

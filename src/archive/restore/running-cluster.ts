@@ -84,8 +84,11 @@ async function refuseExisting(admin: Admin, topics: readonly PlannedTopic[]): Pr
   const there = new Set((await admin.listTopics()).map(({ name }) => name))
   const taken = topics.find(({ name }) => there.has(name))
   if (taken === undefined) return
-  const advice = 'Choose another prefix or other topics. If an interrupted restore has left it, delete it'
-  throw new errors.KafkaError(errors.TOPIC_ALREADY_EXISTS, `topic '${taken.name}' exists, and a restore overwrites nothing. ${advice}`)
+  const advice = 'Choose another prefix or other topics. If an interrupted restore left the topic behind, delete it'
+  throw new errors.KafkaError(
+    errors.TOPIC_ALREADY_EXISTS,
+    `topic '${taken.name}' already exists, and a restore never overwrites a topic. ${advice}`,
+  )
 }
 
 function newTopic({ name, logs, replicationFactor }: PlannedTopic, configs: Iterable<readonly [string, string]>) {
@@ -140,9 +143,9 @@ async function deleteUnfinished(admin: Admin, copies: readonly Copy[]): Promise<
     if (kept.size < names.length) await admin.deleteTopics(names.filter(name => !kept.has(name)))
     if (kept.size === 0) return undefined
     const advice = 'Stop that client and delete them, or choose another prefix.'
-    return `These topics are not whole, and stay because they have records of another client: ${[...kept].join(', ')}. ${advice}`
+    return `These topics are incomplete, but were kept because another client wrote to them: ${[...kept].join(', ')}. ${advice}`
   } catch (error) {
-    return `These topics are not whole, and could not be deleted (${(error as Error).message}): ${names.join(', ')}`
+    return `These topics are incomplete, and could not be deleted (${(error as Error).message}): ${names.join(', ')}`
   }
 }
 

@@ -118,7 +118,10 @@ async function whyNoRestorePoint(
   if (nextMs === undefined) {
     const message = `${store.address} has no backup yet. Its cluster has not finished the first copy`
     if (await isEmpty(store)) return new NoBackupError('ENOENT', `${message}.`)
-    return new EnvError('ENOENT', `${message}, or the objects under notes/ are lost: the archive has records.`)
+    return new EnvError('ENOENT', `${message}, or the objects under notes/ are lost (the archive does contain records).`)
   }
-  return new EnvError('ENOENT', `${store.address} begins at ${new Date(nextMs).toISOString()}. Name that time or a later one.`)
+  return new EnvError(
+    'ENOENT',
+    `The earliest restore point in ${store.address} is ${new Date(nextMs).toISOString()}. Choose that time or a later one.`,
+  )
 }

@@ -136,12 +136,12 @@ function parse<T>(payload: Buffer, schema: Schema<T>): T {
   try {
     return checked(JSON.parse(payload.toString()), schema)
   } catch (error) {
-    throw error instanceof SyntaxError ? new ProtocolError('a message of the archive is no JSON') : error
+    throw error instanceof SyntaxError ? new ProtocolError('an archive message between brokers is not JSON') : error
   }
 }
 
 function checked<T>(value: unknown, schema: Schema<T>): T {
   const reason = whyUnfit(value, schema, 'message')
-  if (reason !== undefined) throw new ProtocolError(`a message of the archive is wrong: ${reason}`)
+  if (reason !== undefined) throw new ProtocolError(`an archive message between brokers is invalid: ${reason}`)
   return value as T
 }

@@ -61,7 +61,10 @@ export async function checkWriter(stores: ArchiveStores, writer: WriterEpochId):
 /** A folder is created by a `put`, so a drive that is no longer mounted takes objects without an error. @throws EnvError ENOENT */
 export async function checkSameStore(plain: ArchiveStores['plain'], writer: WriterEpochId): Promise<void> {
   if (await isOwn(plain, writer)) return
-  throw new EnvError('ENOENT', `the other nodes do not write to ${plain.address} as this node sees it. All need the same bucket or folder`)
+  throw new EnvError(
+    'ENOENT',
+    `this node cannot see the other nodes' writes in ${plain.address}. All nodes must use the same bucket or folder`,
+  )
 }
 
 /** Returns whether the store has the epoch of this writer. */

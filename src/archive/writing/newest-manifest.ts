@@ -149,7 +149,7 @@ export class NewestManifest {
     const full = { ...manifest, chain: [] }
     await putTwice(stores.store, manifestName(manifest), encodeManifest({ ...full, changed: [...partitionsIn(catalogue)], dropped: [] }))
     logger.log('warn', 'stored a manifest of the archive anew', {
-      cause: 'it or an earlier one was damaged or deleted',
+      cause: 'this manifest or an earlier one was damaged or deleted',
       advice: `run ottla archive verify ${shellWord(stores.plain.address)}`,
     })
     return { manifest: full, catalogue }

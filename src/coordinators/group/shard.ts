@@ -228,7 +228,11 @@ export class Shard implements CoordinatorShard<GroupRecord> {
     }
     this.#groups.rearm()
     for (const { groupId, memberIds, records } of this.assigned.tick(at)) {
-      const fields = { groupId, memberIds: memberIds.join(' '), reason: 'their sessions ended, or they did not give up partitions' }
+      const fields = {
+        groupId,
+        memberIds: memberIds.join(' '),
+        reason: 'their sessions timed out, or they did not revoke their partitions in time',
+      }
       effects.push(
         logged('removed members', fields),
         this.#append(records, () => NOTHING),

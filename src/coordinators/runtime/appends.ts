@@ -94,7 +94,7 @@ export class Appends<R> {
 
   #answered(id: number, at: Instant): Pending<R> {
     const pending = this.#pending.get(id)
-    assert(pending !== undefined && pending.endOffset === -1, `append ${id} is not waited for`)
+    assert(pending !== undefined && pending.endOffset === -1, `nothing is waiting for append ${id}`)
     pending.endOffset = this.#lastEndOffset
     pending.dueAt = at.now + this.#timeoutMs()
     this.#dueAt = Math.min(this.#dueAt, pending.dueAt)

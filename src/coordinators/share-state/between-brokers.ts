@@ -22,13 +22,13 @@ const STATE = {
   runs: arr({ firstOffset: i64, lastOffset: i64, deliveryState: i8, deliveryCount: i16 }),
 } as const
 
-const QUESTIONS = schema('questions about share groups', '0', {
+const QUESTIONS = schema('share state requests', '0', {
   flex: 0,
   fields: { questions: arr({ type: i8, groupId: str, topicId: uuid, partition: i32, ...STATE }) },
 })
 
 /** A list of states has at most one. */
-const ANSWERS = schema('answers about share groups', '0', {
+const ANSWERS = schema('share state responses', '0', {
   flex: 0,
   fields: { answers: arr({ errorCode: i16, states: arr(STATE) }) },
 })
@@ -53,7 +53,7 @@ export function encodeQuestions(questions: readonly ShareQuestion[]): Buffer {
 export function decodeQuestions(bytes: Buffer): ShareQuestion[] {
   return decodeVersioned(QUESTIONS, bytes).value.questions.map(({ type, groupId, topicId, partition, ...state }) => {
     const name = TYPES[type]
-    if (name === undefined) throw new ProtocolError(`unknown question ${type} about a share group`)
+    if (name === undefined) throw new ProtocolError(`unknown share state request type ${type}`)
     return { key: { groupId, topicId, partition }, what: name === 'write' ? { type: name, state } : { ...state, type: name } }
   })
 }

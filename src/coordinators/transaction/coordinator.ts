@@ -91,7 +91,7 @@ export class TransactionCoordinator {
   }
 
   get #open(): TransactionWorld {
-    if (this.#world === undefined) throw new Error('the transaction coordinator does not serve yet')
+    if (this.#world === undefined) throw new Error('the transaction coordinator is not ready yet')
     return this.#world
   }
 

@@ -15,7 +15,7 @@ export function openThread(script: URL) {
     onMessage: (listener: (message: unknown) => void) => void worker.on('message', listener),
     onEnd(listener: (reason: Error) => void) {
       worker.on('error', listener)
-      worker.on('exit', code => listener(new Error(`the thread ended with code ${code}`)))
+      worker.on('exit', code => listener(new Error(`the thread exited with code ${code}`)))
     },
     async close() {
       worker.ref()
@@ -31,7 +31,7 @@ export function openThread(script: URL) {
  */
 export function threadOwner() {
   const port = parentPort
-  if (port === null) throw new Error('this is a script for a thread')
+  if (port === null) throw new Error('this script must run in a worker thread')
   if (process.platform === 'linux') setPriority(10)
   return {
     post: (message: unknown) => port.postMessage(message),

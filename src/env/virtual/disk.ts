@@ -165,7 +165,7 @@ class SimFile implements DiskFile {
     const change = { type: 'write', position, bytes: kept } as const
     this.#history.underWay.add(change)
     const carryOut = () => {
-      assert(Buffer.concat(chunks).equals(bytes), `bytes on their way to ${this.#path} were changed before they were written`)
+      assert(Buffer.concat(chunks).equals(bytes), `a buffer was changed while it was being written to ${this.#path}`)
       this.#history.underWay.delete(change)
       if (kept.length > 0) this.#node.bytes.write(kept, position)
       this.#node.writtenAtMs = process.host.wallTime()

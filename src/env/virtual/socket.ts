@@ -272,7 +272,7 @@ export class SimSocket implements Socket {
     // so that a receiver that kept a view is noticed.
     chunk.fill(POISON)
     this.#space = events.space?.()
-    assert(this.#space?.length !== 0, 'a receiver gave an empty space, with which a real socket fails (ENOBUFS)')
+    assert(this.#space?.length !== 0, 'a receiver supplied an empty buffer, which would fail on a real socket (ENOBUFS)')
   }
 
   #closeWhenDone(): void {

@@ -52,14 +52,14 @@ export function shakeHands(
   const distrust = whyDistrusted(host, tls, server)
   if (distrust !== undefined) return { code: 'EACCES', reason: distrust }
   const client = tls.cert === undefined || (keys.clientCertificate ?? 'none') === 'none' ? undefined : read(tls.cert)
-  if (client === undefined && keys.clientCertificate === 'required') return refused('the client showed no certificate')
-  if (client !== undefined && !isTrusted(client, keys)) return refused('the authority of its certificate is not among the trusted ones')
+  if (client === undefined && keys.clientCertificate === 'required') return refused('the client presented no certificate')
+  if (client !== undefined && !isTrusted(client, keys)) return refused('its certificate is not signed by a trusted CA')
   return { server: server.subject, client: client?.subject }
 }
 
 function whyDistrusted(host: string, tls: ClientTls, server: SimCertificate): string | undefined {
   if (tls.rejectUnauthorized === false) return undefined
-  if (!isTrusted(server, tls)) return 'the authority of its certificate is not among the trusted ones'
+  if (!isTrusted(server, tls)) return 'its certificate is not signed by a trusted CA'
   if (tls.verifyHostname === false) return undefined
   const name = tls.servername ?? host
   return server.names?.includes(name) === true ? undefined : `its certificate is for other names: ${server.names?.join(', ')}`

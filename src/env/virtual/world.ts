@@ -206,7 +206,7 @@ export class SimWorld {
       const goOn = () => {
         try {
           if (this.#goOn()) {
-            if (++rounds > MAX_TURNS) throw new Error('turns start further turns without end')
+            if (++rounds > MAX_TURNS) throw new Error('callbacks keep scheduling more callbacks, so virtual time cannot advance')
           } else {
             rounds = 0
             this.#eventOver()

@@ -17,13 +17,13 @@ export async function checkArchivePlace(
   const folder = folderOrRefusal(address.trim())
   if (folder === undefined) return address.trim()
   if (o.directory === undefined || !(await liesIn(folder, resolve(o.directory)))) return folder
-  const advice = 'Name a folder on another disk, or s3://bucket/prefix'
+  const advice = 'Use a folder on another disk, or s3://bucket/prefix'
   if (!(await exists(join(folder, 'writers'))))
-    throw new ConfigError('archive.address', `The archive ${folder} would lie in the data directory, and be lost with it. ${advice}`)
+    throw new ConfigError('archive.address', `The archive ${folder} is inside the data directory, and would be lost with it. ${advice}`)
   o.logger?.log('warn', 'found the archive in the data directory', {
     address: folder,
-    effect: 'both are lost together',
-    advice: 'stop the cluster, move the folder to another disk, and name it with --archive',
+    effect: 'if the data directory is lost, the archive is lost too',
+    advice: 'stop the cluster, move the folder to another disk, and pass its new path to --archive',
   })
   return folder
 }

@@ -119,8 +119,8 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
 
 function conflictIn({ dataDirectory, nodes, cluster, prefix, replicationFactor = 1 }: SettledRestoreOptions): string | undefined {
   if ((dataDirectory === undefined) === (cluster === undefined)) return 'give either dataDirectory or cluster'
-  if (cluster === undefined && prefix !== undefined) return 'prefix goes with cluster: in a new directory the topics keep their names'
+  if (cluster === undefined && prefix !== undefined) return 'prefix requires cluster: in a new directory the topics keep their names'
   if (cluster === undefined) return replicationFactor > (nodes ?? 1) ? 'replicationFactor cannot be more than nodes' : undefined
   if (prefix === undefined) return "cluster needs a prefix for the names of topics and groups, such as 'restored.'"
-  return nodes === undefined ? undefined : 'nodes goes with dataDirectory'
+  return nodes === undefined ? undefined : 'nodes requires dataDirectory'
 }

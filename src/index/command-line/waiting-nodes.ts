@@ -26,7 +26,7 @@ async function reasonAt(text: string, tls: ClientSecurity['tls']): Promise<strin
 
 /** The explanation for a command that reaches no broker. */
 export function noneServes(nodes: readonly WaitingNode[]): string {
-  const wayOut = 'If most voters are lost for good, this shows the way out: ottla quorum recover --data DIR, on the node that is left.'
+  const wayOut = 'If most voters are permanently lost, run this on a surviving node to see a recovery plan: ottla quorum recover --data DIR'
   const hasMajority = nodes.some(({ reason }) => reason.includes(MAJORITY_RUNS))
   return [...nodes.map(waitingText), hasMajority ? MAJORITY_RUNS_ADVICE : `Start the other voters. ${wayOut}`].join('\n')
 }

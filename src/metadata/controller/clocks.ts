@@ -63,7 +63,8 @@ export class ClockComparison {
     this.#off = differences(offsets).filter(({ nodeId, offsetMs }) => Math.abs(offsetMs) > TOLERANCE_MS / (wasOff(nodeId) ? 2 : 1))
     for (const { nodeId, offsetMs } of this.#off) {
       if (wasOff(nodeId)) continue
-      const consequence = 'producers may be refused, and retention may delete too early: set the clock of that machine, and keep it by NTP'
+      const consequence =
+        "produce requests may be rejected, and retention may delete records too early: correct that machine's clock, and sync it with NTP"
       this.#env.logger.log('warn', 'found a clock that is off', { nodeId, aheadMs: offsetMs, consequence })
     }
     for (const { nodeId } of before) {

@@ -266,7 +266,7 @@ export class Controller {
    */
   #perform<T>(decide: Decide<T>): (Omit<Decision<T>, 'records'> & { readonly offset: number }) | KafkaError {
     const image = this.#pending
-    assert(image !== undefined, 'a decision without an image')
+    assert(image !== undefined, 'the controller made a decision without a metadata image')
     // The quorum may have appended entries of its own.
     image.offset = this.#options.quorum.logEndOffset
     const { records, ...answer } = decide(image, this.#context)
@@ -277,11 +277,14 @@ export class Controller {
     if (bytes > MAX_PROPOSAL_BYTES)
       return new KafkaError(
         POLICY_VIOLATION,
-        `The change takes ${bytes} bytes of metadata, more than ${MAX_PROPOSAL_BYTES} in one request.`,
+        `The change needs ${bytes} bytes of metadata, but the limit for one request is ${MAX_PROPOSAL_BYTES}.`,
       )
     for (const record of records) applyRecord(image, record)
     const offset = this.#options.quorum.propose(payloads)
-    assert(offset === image.offset + records.length, `${records.length} records decided at ${image.offset} end at ${offset}`)
+    assert(
+      offset === image.offset + records.length,
+      `${records.length} records were decided at offset ${image.offset}, but the log ends at ${offset}`,
+    )
     image.offset = offset
     return { ...answer, offset }
   }
@@ -308,7 +311,7 @@ export class Controller {
     const { clusterId, bootstrap = () => [], quorum } = this.#options
     assert(
       image.clusterId === '' || image.clusterId === clusterId,
-      `the metadata log is of cluster ${image.clusterId}, the directory of ${clusterId}`,
+      `the metadata log belongs to cluster ${image.clusterId}, but the data directory belongs to ${clusterId}`,
     )
     this.#pending = copyImage(image)
     this.#epoch = quorum.epoch

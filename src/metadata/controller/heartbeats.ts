@@ -59,7 +59,7 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
   const { sessions, clocks, leaders, config } = context
   const broker = currentBroker(image, request)
   if ('errorCode' in broker) return { records: [], response: refused(broker) }
-  assert(sessions !== undefined && leaders !== undefined, 'a heartbeat is decided by an active controller')
+  assert(sessions !== undefined && leaders !== undefined, 'only the active controller may handle a heartbeat')
   const session = sessions.contact(request)
   clocks?.heard(request.brokerId, request.wallTimeMs)
   leaders.heard(request.brokerId, request)

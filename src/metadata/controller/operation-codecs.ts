@@ -23,7 +23,7 @@ export function encodeOperation(name: OperationName, request: unknown): Uint8Arr
 /** @throws KafkaError UNSUPPORTED_VERSION | INVALID_REQUEST */
 export function decodeOperation(payload: Buffer): { readonly name: OperationName; readonly request: unknown } {
   if (payload.length < 2 || payload[0] !== VERSION)
-    throw new KafkaError(UNSUPPORTED_VERSION, `A request to the controller of version ${payload[0]}; here it is ${VERSION}.`)
+    throw new KafkaError(UNSUPPORTED_VERSION, `The controller request has version ${payload[0]}, but this node expects version ${VERSION}.`)
   const name = nameByNumber.get(payload[1]!)
   if (name === undefined) throw new KafkaError(UNSUPPORTED_VERSION, `The controller has no operation ${payload[1]}.`)
   return { name, request: decode(OPERATIONS[name].messages.request, payload, 2) }
@@ -39,7 +39,10 @@ export function encodeAnswer(name: OperationName, { response, offset }: Operatio
 /** @throws KafkaError UNSUPPORTED_VERSION | INVALID_REQUEST */
 export function decodeAnswer(name: OperationName, payload: Buffer): OperationResult<unknown> {
   if (payload.length < 2 || payload[0] !== VERSION)
-    throw new KafkaError(UNSUPPORTED_VERSION, `An answer of the controller of version ${payload[0]}; here it is ${VERSION}.`)
+    throw new KafkaError(
+      UNSUPPORTED_VERSION,
+      `The controller's response has version ${payload[0]}, but this node expects version ${VERSION}.`,
+    )
   const { offset, response } = decode(OPERATIONS[name].messages.response, payload, 2)
   return { offset: offset as number, response }
 }

@@ -179,7 +179,10 @@ export function decideUnregisterBroker(image: MetadataImage, brokerId: number, c
   if (broker === undefined)
     return { records: [], response: apiError(BROKER_ID_NOT_REGISTERED, `Broker ID ${brokerId} is not currently registered`) }
   if (!broker.fenced)
-    return { records: [], response: apiError(INVALID_REQUEST, `Broker ${brokerId} is alive. Stop it first if it will not return.`) }
+    return {
+      records: [],
+      response: apiError(INVALID_REQUEST, `Broker ${brokerId} is still running. To remove it permanently, stop it first.`),
+    }
   const after = presence(image, { brokerId, serves: false })
   const changes = changedPartitions(image, context, { brokerId, presence: after }, () => ({ ruined: brokerId }))
   return { records: [...changes, { type: 'brokerUnregistered', brokerId, brokerEpoch: broker.brokerEpoch }], response: SUCCESS }
@@ -253,7 +256,10 @@ export function decideReportOldLeader(image: MetadataImage, report: OldLeader, c
   if (topic === undefined || before === undefined || before.leader === -1 || before.leaderEpoch !== report.leaderEpoch)
     return { records: [], response: SUCCESS }
   if (before.elr.length === 0 && !before.isr.includes(report.brokerId))
-    return { records: [], response: apiError(ELIGIBLE_LEADERS_NOT_AVAILABLE, `No other copy of ${topic.name}-${report.partition} counts.`) }
+    return {
+      records: [],
+      response: apiError(ELIGIBLE_LEADERS_NOT_AVAILABLE, `No other replica of ${topic.name}-${report.partition} is eligible to lead.`),
+    }
   return removeReplica(image, report, { unfit: before.leader }, context)
 }
 
@@ -332,10 +338,13 @@ function checkRegistration(image: MetadataImage, r: BrokerRegistration, existing
     return apiError(DUPLICATE_BROKER_REGISTRATION, text)
   }
   if (r.brokerId < 0 || r.directoryId === '' || r.incarnationId === '')
-    return apiError(INVALID_REGISTRATION, `The registration of broker ${r.brokerId} names no broker, directory or process.`)
+    return apiError(
+      INVALID_REGISTRATION,
+      `The registration of broker ${r.brokerId} lacks a valid broker id, directory id or incarnation id.`,
+    )
   const strange = r.partitions.find(({ verdict }) => !VERDICTS.includes(verdict))
   if (strange !== undefined)
-    return apiError(INVALID_REGISTRATION, `Broker ${r.brokerId} says '${strange.verdict}' of a log, which is not known here.`)
+    return apiError(INVALID_REGISTRATION, `Broker ${r.brokerId} reported an unknown log recovery result, '${strange.verdict}'.`)
   if (r.listeners.length === 0) return apiError(INVALID_REGISTRATION, `Broker ${r.brokerId} has no listener.`)
   for (const [name, level] of image.features) {
     if (supports(r.features, { name, level })) continue
@@ -350,5 +359,5 @@ function checkSession({ brokers }: MetadataImage, r: BrokerRegistration, { confi
   // Nothing watches the session of the only broker.
   if (isQuick(config) || brokers.size === 1 || existing === undefined || existing.fenced) return undefined
   if (existing.incarnationId === r.incarnationId || existing.brokerEpoch === r.previousBrokerEpoch) return undefined
-  return apiError(DUPLICATE_BROKER_REGISTRATION, `The session of the last process of broker ${r.brokerId} is not over.`)
+  return apiError(DUPLICATE_BROKER_REGISTRATION, `The session of broker ${r.brokerId}'s previous process has not expired yet.`)
 }

@@ -208,7 +208,7 @@ function firstOf<T>(items: Iterable<T>, why: (item: T) => string | undefined): s
 
 function whyNotTieredValues(config: Config, layers: ConfigLayers): string | undefined {
   if (topicValue(config, layers, 'cleanup.policy').includes('compact'))
-    return 'remote.storage.enable is not for compacted topics: cleanup.policy must be delete, or empty'
+    return 'remote.storage.enable is not supported for compacted topics: cleanup.policy must be delete, or empty'
   return whyNotLocalRetention(config, layers, 'bytes') ?? whyNotLocalRetention(config, layers, 'ms')
 }
 
@@ -218,7 +218,7 @@ function whyNotLocalRetention(config: Config, layers: ConfigLayers, unit: 'ms' |
   const invalid = `Invalid value ${local} for configuration local.retention.${unit}`
   if (total >= 0 && (local < 0 || local > total)) return `${invalid}: it must not be more than retention.${unit}, which is ${total}`
   if (!topicValue(config, layers, 'remote.log.copy.disable')) return undefined
-  return `${invalid}: with remote.log.copy.disable no segment leaves the disk early, so it must be -2 or equal retention.${unit} (${total})`
+  return `${invalid}: with remote.log.copy.disable local segments are not deleted early, so it must be -2 or equal retention.${unit} (${total})`
 }
 
 /** Kafka reads these only at its start. If they were stored, an operator could believe that they protect the traffic between nodes. */
@@ -295,7 +295,8 @@ function findResource(
   context: DecisionContext,
 ): { readonly resource: string; readonly scope: Scope } | ApiError {
   if (r.resourceType === TOPIC_RESOURCE) {
-    if (r.resourceName === '') return apiError(INVALID_REQUEST, 'There are no defaults of all topics here; set those of the brokers.')
+    if (r.resourceName === '')
+      return apiError(INVALID_REQUEST, 'A topic name is required. To change a default for all topics, set it on the brokers.')
     const wrong = topicNameError(r.resourceName)
     if (wrong !== undefined) return apiError(INVALID_TOPIC_EXCEPTION, wrong)
     if (!image.topics.has(r.resourceName)) return apiError(UNKNOWN_TOPIC_OR_PARTITION, `The topic '${r.resourceName}' does not exist.`)
@@ -362,7 +363,10 @@ function checkBrokerValues(image: MetadataImage, values: Values, forAll: boolean
     if (dynamic === 'perBroker' && forAll)
       throw new ConfigError(name, `Cannot update these configs at default cluster level, broker id must be specified: [${name}]`)
     if (parseBrokerValue(name, value) === 0 && SHUTS_OUT_ALL.includes(name))
-      throw new ConfigError(name, `Invalid value ${value} for configuration ${name}: nobody could connect any more, not even to undo it`)
+      throw new ConfigError(
+        name,
+        `Invalid value ${value} for configuration ${name}: no client could connect any more, not even to undo the change`,
+      )
   })
 }
 
@@ -374,7 +378,7 @@ function checkCertificateSetting(name: string, value: string, forAll: boolean): 
   if (forAll) throw new ConfigError(name, `Cannot update these configs at default cluster level, broker id must be specified: [${name}]`)
   if (!isSecretSetting(name)) parseListenerValue(name, value)
   else if (!isSealed(value))
-    throw new ConfigError(name, `${name} is a secret, and the broker that received it does not protect it: it runs an earlier release`)
+    throw new ConfigError(name, `${name} is a secret, but the broker that received it runs an earlier release, which cannot encrypt it`)
 }
 
 const SHUTS_OUT_ALL: readonly string[] = ['max.connections', 'max.connections.per.ip']

@@ -79,7 +79,7 @@ export function decideBalance(image: MetadataImage, maxElections: number, isAvoi
 }
 
 function unknownType({ electionType, topicPartitions }: RequestOf<typeof ElectLeaders>): ResponseOf<typeof ElectLeaders> {
-  const error = apiError(INVALID_REQUEST, `There is no election type ${electionType}: 0 is preferred, 1 unclean`)
+  const error = apiError(INVALID_REQUEST, `Unknown election type ${electionType}: expected 0 (preferred) or 1 (unclean)`)
   const asked = topicPartitions ?? []
   return {
     throttleTimeMs: 0,

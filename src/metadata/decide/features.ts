@@ -90,7 +90,7 @@ function refusal(image: MetadataImage, update: FeatureUpdate, context: DecisionC
     return "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade."
   if (level > current && upgradeType !== UPGRADE) return "Can't downgrade to a newer version."
   if (feature === METADATA_VERSION) return whyNotDown(current, level, upgradeType)
-  if (feature === OTTLA_VERSION && level < formatLevel(image)) return 'Data that is already written could not be read any more.'
+  if (feature === OTTLA_VERSION && level < formatLevel(image)) return 'A downgrade would make existing data unreadable.'
   return isSupported(image, feature) || OTHER_FEATURES.includes(feature) ? undefined : `Feature ${feature} not found.`
 }
 
@@ -128,7 +128,7 @@ function whyNotOfVoters(
   if (feature !== OTTLA_VERSION) return undefined
   for (const [nodeId, formats] of voters) {
     if (image.brokers.has(nodeId)) continue
-    if (formats === undefined) return `Controller ${nodeId} has not been heard, and may not support it: start it first.`
+    if (formats === undefined) return `Controller ${nodeId} has not responded, so it may not support this version: start it first.`
     if (level < formats.min || formats.max < level) return `Controller ${nodeId} only supports versions ${textOf(formats)}`
   }
   return undefined

@@ -28,8 +28,8 @@ export function additionOf(image: MetadataImage, request: AddVoterRequest, { add
   if (address === undefined)
     return apiError(
       INVALID_REQUEST,
-      `The address of node ${nodeId} for other nodes is not known: it is not a broker, and the request names no listener. ` +
-        'Name it in controller.quorum.voters of the other controllers, and restart them one by one.',
+      `The internal address of node ${nodeId} is unknown: it is not a broker, and the request has no listener. ` +
+        'Add the node to controller.quorum.voters on the other controllers, and restart them one by one.',
     )
   return { type: 'add', voter: { nodeId, directoryId, address: { host: address.host, port: address.port } } }
 }
@@ -47,29 +47,36 @@ export function refusalOfChange({ voter }: VoterChange, refusal: ChangeRefusal):
     case 'leads':
       return undefined
     case 'underWay':
-      return apiError(REQUEST_TIMED_OUT, 'The previous change of the voters is not committed yet: try again in a moment.')
+      return apiError(REQUEST_TIMED_OUT, 'The previous voter change is not committed yet: try again in a moment.')
     case 'alreadyVotes':
       return refusal.directoryId === directoryId
         ? apiError(DUPLICATE_VOTER, `Node ${nodeId} is already a voter.`)
-        : apiError(DUPLICATE_VOTER, `Node ${nodeId} is a voter with its old directory ${refusal.directoryId}: remove that one first.`)
+        : apiError(
+            DUPLICATE_VOTER,
+            `Node ${nodeId} is still a voter with its old directory id ${refusal.directoryId}: remove that voter first.`,
+          )
     case 'unknownVoter':
-      return apiError(VOTER_NOT_FOUND, `Node ${nodeId} with the directory ${directoryId} is not a voter.`)
+      return apiError(VOTER_NOT_FOUND, `Node ${nodeId} with directory id ${directoryId} is not a voter.`)
     case 'noObserver':
       return refusal.directoryId === undefined
-        ? apiError(INVALID_REQUEST, `Node ${nodeId} does not follow the metadata log: start it as a node of this cluster first.`)
-        : apiError(INVALID_REQUEST, `Node ${nodeId} has the directory ${refusal.directoryId}, not ${directoryId}: name that one.`)
+        ? apiError(INVALID_REQUEST, `Node ${nodeId} is not replicating the metadata log: start it as a node of this cluster first.`)
+        : apiError(
+            INVALID_REQUEST,
+            `Node ${nodeId} has directory id ${refusal.directoryId}, not ${directoryId}: use its current directory id.`,
+          )
     case 'behind':
       return apiError(
         REQUEST_TIMED_OUT,
-        `Node ${nodeId} lacks ${refusal.entries} entries of the metadata log: try again when it has caught up.`,
+        `Node ${nodeId} is ${refusal.entries} entries behind in the metadata log: try again when it has caught up.`,
       )
     case 'lastVoter':
       return apiError(INVALID_REQUEST, `Node ${nodeId} is the only voter: add another first.`)
     case 'noMajority':
       return apiError(
         INVALID_REQUEST,
-        `Nothing could be agreed on then: of the voters there would be, ${refusal.needed} have to be there, and silent ${refusal.silent.length === 1 ? 'is node' : 'are nodes'} ` +
-          `${refusal.silent.join(', ')}. Start ${refusal.silent.length === 1 ? 'it' : 'them'} first, or remove what is gone for good before anything else.`,
+        `This change would leave the quorum without a majority: it needs ${refusal.needed} running voters, and there is no response ` +
+          `from ${refusal.silent.length === 1 ? 'node' : 'nodes'} ${refusal.silent.join(', ')}. ` +
+          `Start ${refusal.silent.length === 1 ? 'it' : 'them'}, or first remove the voters that are permanently lost.`,
       )
   }
 }
@@ -79,5 +86,5 @@ function isOther({ clusterId }: MetadataImage, request: { readonly clusterId: st
 }
 
 function otherCluster({ clusterId }: MetadataImage): ApiError {
-  return apiError(INCONSISTENT_CLUSTER_ID, `This is cluster ${clusterId}.`)
+  return apiError(INCONSISTENT_CLUSTER_ID, `The request is for another cluster. This is cluster ${clusterId}.`)
 }

@@ -167,14 +167,14 @@ export function applyRecord(image: MetadataImage, record: MetadataRecord): Image
       const topic = topicAt(image, record.topicId)
       assert(
         record.state.partition === topic.partitions.length,
-        `partition ${record.state.partition} of ${topic.name} after ${topic.partitions.length}`,
+        `partition ${record.state.partition} of ${topic.name} was created out of order: expected partition ${topic.partitions.length}`,
       )
       return setPartition(topic, record.state, undefined)
     }
     case 'partitionChanged': {
       const topic = topicAt(image, record.topicId)
       const previous = topic.partitions[record.state.partition]
-      assert(previous !== undefined, `change of ${topic.name}-${record.state.partition}, which is not there`)
+      assert(previous !== undefined, `a record changes ${topic.name}-${record.state.partition}, which does not exist`)
       return setPartition(topic, record.state, previous)
     }
     case 'configChanged':
@@ -192,7 +192,7 @@ export function applyRecord(image: MetadataImage, record: MetadataRecord): Image
       image.acls.set(keyOfAcl(record.acl), record.acl)
       return [record]
     case 'aclDeleted':
-      assert(image.acls.delete(keyOfAcl(record.acl)), `an ACL was deleted that is not there: ${JSON.stringify(record.acl)}`)
+      assert(image.acls.delete(keyOfAcl(record.acl)), `a record deletes an ACL that does not exist: ${JSON.stringify(record.acl)}`)
       return [record]
     case 'clientQuotaChanged': {
       const { entity, key, value } = record

@@ -249,7 +249,7 @@ const typeByNumber = new Map(Object.entries(RECORD_CODECS).map(([type, codec]) =
 export function encodeRecord(record: MetadataRecord, o: { readonly level: number; readonly codecs?: RecordCodecs }): Buffer {
   const codec = (o.codecs ?? RECORD_CODECS)[record.type] as RecordCodec<MetadataRecord['type']>
   const version = (codec.since ?? ONE_VERSION).findLastIndex(level => level <= o.level) + 1
-  assert(version > 0, `a record ${record.type} at level ${o.level}`)
+  assert(version > 0, `a ${record.type} record cannot be written at ottla.version ${o.level}`)
   return pack(codec.number, version, codec.write(record, version))
 }
 

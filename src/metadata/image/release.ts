@@ -48,7 +48,7 @@ export function formatLevel(image: MetadataImage): number {
 
 /** Says what to do about something that nodes of an earlier release cannot read. @param what  with its verb: `ACLs need` */
 export function tooEarly(what: string, level: number): string {
-  return `${what} ottla.version ${level}. When all nodes run this release: ottla cluster upgrade --execute`
+  return `${what} ottla.version ${level}. Upgrade all nodes to this release, then run: ottla cluster upgrade --execute`
 }
 
 /** Range of levels of ottla.version. */
@@ -86,7 +86,7 @@ export function readRecord(release: Release, bytes: Uint8Array): MetadataRecord 
   if (record.type !== 'featureFinalized' || record.name !== OTTLA_VERSION || record.level <= max) return record
   throw new EnvError(
     'EEXIST',
-    `The cluster is at ottla.version ${record.level}, and this release of Ottla supports it up to ${max}. Start this node with a newer release.`,
+    `The cluster is at ottla.version ${record.level}, but this release of Ottla supports only versions up to ${max}. Start this node with a newer release.`,
   )
 }
 

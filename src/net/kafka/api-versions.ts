@@ -27,7 +27,7 @@ export type ApiVersionTable = ReadonlyMap<number, VersionRange>
  * @throws ProtocolError if the response is malformed, KafkaError if the broker refuses
  */
 export function readApiVersions(frame: Buffer, asked: number): { table: ApiVersionTable } | { askAgain: number } {
-  if (frame.length < 6) throw new ProtocolError(`an answer to ApiVersions of ${frame.length} bytes`)
+  if (frame.length < 6) throw new ProtocolError(`the ApiVersions response has only ${frame.length} bytes`)
   const errorCode = frame.readInt16BE(4)
   const { body } = decodeResponse(ApiVersions, errorCode === UNSUPPORTED_VERSION ? 0 : asked, frame)
   const table = new Map(body.apiKeys.map(({ apiKey, minVersion, maxVersion }) => [apiKey, { minVersion, maxVersion }]))

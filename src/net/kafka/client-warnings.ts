@@ -13,18 +13,19 @@ const INTERRUPTED = /socket hang up|ECONNRESET|ended|closed|too long/
 /** Advice by the reason of a failed handshake. The first that fits counts. */
 const HANDSHAKE_ADVICE: readonly (readonly [reason: RegExp, advice: string])[] = [
   [
-    /showed no certificate/,
-    'this listener wants a certificate of each client: give the client one (ssl.keystore.location, or cert and key)',
+    /presented no certificate/,
+    'this listener requires a client certificate: configure one in the client (ssl.keystore.location, or cert and key)',
   ],
   [/the certificate has expired/, 'renew the certificate of this listener, and check the clock of the client'],
   [
     /the other end does not (trust|accept)/,
-    'the client refused the certificate of this node: give the client the authority of the node, and connect by a name that is in the certificate',
+    "the client rejected this node's certificate: add the node's CA to the client's truststore, and connect to a host name that is in the certificate",
   ],
-  [/its certificate/, 'give the client a valid certificate of an authority that is in ssl.truststore.location'],
+  [/its certificate/, 'give the client a valid certificate signed by a CA in ssl.truststore.location'],
   [/in common/, 'compare ssl.enabled.protocols and ssl.cipher.suites of this listener with those of the client'],
 ]
-const USE_TLS = 'this listener expects TLS: set security.protocol=SSL (or ssl: true) in the client, and give it the authority of this node'
+const USE_TLS =
+  "this listener expects TLS: set security.protocol=SSL (or ssl: true) in the client, and add this node's CA to its truststore"
 
 export interface HopelessClient {
   readonly listener: string

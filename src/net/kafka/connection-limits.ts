@@ -32,13 +32,16 @@ export class ConnectionCounts {
 
   /** The limit that another connection would exceed; undefined if it is allowed. */
   reached(listener: string, address: string, limits: ConnectionLimits): ReachedLimit | undefined {
-    if (this.#total >= limits.maxConnections) return { reason: `${this.#total} connections are open, the limit`, scope: 'node' }
+    if (this.#total >= limits.maxConnections)
+      return { reason: `the connection limit is reached: ${this.#total} connections are open`, scope: 'node' }
     const here = this.#byListener.get(listener) ?? 0
     const maxHere = limits.maxPerListener.get(listener) ?? Number.POSITIVE_INFINITY
-    if (here >= maxHere) return { reason: `${here} connections are open on listener ${listener}, its limit`, scope: 'listener' }
+    if (here >= maxHere)
+      return { reason: `the connection limit of listener ${listener} is reached: ${here} connections are open`, scope: 'listener' }
     const theirs = this.#byAddress.get(address) ?? 0
     const maxTheirs = limits.perIpOverrides.get(address) ?? limits.maxPerIp
-    if (theirs >= maxTheirs) return { reason: `${theirs} connections are open from ${address}, its limit`, scope: 'address' }
+    if (theirs >= maxTheirs)
+      return { reason: `the connection limit for ${address} is reached: ${theirs} connections are open`, scope: 'address' }
     return undefined
   }
 

@@ -293,7 +293,7 @@ export class Connection {
     if (this.closed) return
     this.#socket.end()
     this.#linger = this.#env.clock.setTimer(LINGER_MS, () => this.#socket.destroy())
-    const create = () => new EnvError('ECANCELED', `${this.#name()} was closed by us`)
+    const create = () => new EnvError('ECANCELED', `${this.#name()} was closed by this client`)
     // A request that still waits is rejected with it, and its sender wants to know the place.
     this.#gone(this.#pending.length === 0 ? withoutStack(create) : create())
   }
@@ -317,9 +317,9 @@ export class Connection {
     const version = highestCommon(this.#versions, api, atMost)
     if (version !== undefined) return version
     const theirs = this.#versions.get(api.key)
-    const spoken = theirs === undefined ? 'not at all' : `in versions ${theirs.minVersion} to ${theirs.maxVersion}`
+    const spoken = theirs === undefined ? 'in no version' : `in versions ${theirs.minVersion} to ${theirs.maxVersion}`
     const wanted = `${api.minVersion} to ${atMost ?? api.maxVersion}`
-    throw new KafkaError(UNSUPPORTED_VERSION, `${formatAddress(this)} speaks ${api.name} ${spoken}; this client needs one of ${wanted}`)
+    throw new KafkaError(UNSUPPORTED_VERSION, `${formatAddress(this)} supports ${api.name} ${spoken}; this client needs one of ${wanted}`)
   }
 
   #write<A extends Api>(api: A, version: number, body: RequestIn<A>): Written {
@@ -368,7 +368,7 @@ export class Connection {
   #answer(frame: Buffer): void {
     if (this.closed) return
     const oldest = this.#pending[0]
-    if (oldest === undefined) throw new ProtocolError(`a response of ${frame.length} bytes came, but no request is waiting`)
+    if (oldest === undefined) throw new ProtocolError(`received a response of ${frame.length} bytes, but no request is in flight`)
     if (frame.length < 4 || frame.readInt32BE(0) !== oldest.correlationId) {
       throw new ProtocolError(`the response to ${oldest.name} does not have the correlation id ${oldest.correlationId}`)
     }

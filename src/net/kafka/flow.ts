@@ -264,13 +264,13 @@ function checkProgress(flow: Flow, check: Extract<FlowEvent, { type: 'check' }>,
   const unsentBefore = flow.unsentAtCheck
   flow.unsentAtCheck = flow.holds.has('unsent answers') ? check.unsentBytes : undefined
   if (check.isMemoryShort && unsentBefore !== undefined && unsentBefore === flow.unsentAtCheck)
-    return destroy(flow, 'it did not read its response while others needed memory')
+    return destroy(flow, 'the client did not read its response, and other clients needed the memory')
   if (flow.isPaused) return [{ type: 'reportHolds', holds: [...flow.holds] }]
   if (!check.isMidFrame || flow.phase !== 'open') return NOTHING
   const receivedBefore = flow.receivedAtCheck
   flow.receivedAtCheck = flow.receivedBytes
   const isStalled = receivedBefore !== undefined && flow.receivedBytes - receivedBefore < LEAST_PROGRESS_BYTES
-  return isStalled ? destroy(flow, 'a request was begun but not continued') : NOTHING
+  return isStalled ? destroy(flow, 'the client stopped sending in the middle of a request') : NOTHING
 }
 
 function checkIdle(flow: Flow, unsentBytes: number, nowMs: number): Effects {

@@ -22,7 +22,7 @@ export class TooLongFrame extends ProtocolError {
   readonly #frameBytes: number
 
   constructor(frameBytes: number, maxFrameBytes: number) {
-    super(`a frame of ${frameBytes} bytes was announced, between 0 and ${maxFrameBytes} are allowed`)
+    super(`invalid frame size of ${frameBytes} bytes: expected 0 to ${maxFrameBytes}`)
     this.#frameBytes = frameBytes
   }
 

@@ -245,7 +245,7 @@ export class RequestBudget {
   #cutOff(): void {
     for (const user of [...this.#waiting.keys(), ...this.#asking.keys(), ...this.#askingHuge.keys()]) {
       if (this.#countedBytes <= this.#limitBytes * CUT_OFF_TO) break
-      if (user.isMidFrame) user.destroy('others needed the memory of a request that was not whole')
+      if (user.isMidFrame) user.destroy("the client's request was incomplete, and other clients needed its memory")
     }
   }
 
@@ -267,7 +267,8 @@ export class RequestBudget {
     if (this.#preferred?.user.isReadFrom === false) this.#preferred = undefined
     const { user, receivedBytes } = this.#preferred ?? {}
     if (user?.isMidFrame === true) {
-      if (user.receivedBytes - receivedBytes! < LEAST_PER_TICK_BYTES) user.destroy('it sent too little of a request while others waited')
+      if (user.receivedBytes - receivedBytes! < LEAST_PER_TICK_BYTES)
+        user.destroy('the client sent its request too slowly while other clients waited for memory')
       else this.#preferred = { user, receivedBytes: user.receivedBytes }
     }
     if (this.#reached.size > 0) this.#open()
@@ -291,7 +292,8 @@ export class RequestBudget {
       if (this.#huge?.user !== user) {
         this.#admitted.delete(user)
         user.withdrawAdmission()
-      } else if (seen.stalledPolls === MAX_STALLED_POLLS) user.destroy('it sent too little of a request while others waited')
+      } else if (seen.stalledPolls === MAX_STALLED_POLLS)
+        user.destroy('the client sent its request too slowly while other clients waited for memory')
     }
   }
 

@@ -307,7 +307,7 @@ export class Server {
     const certifiedUser = peerSubject === undefined ? undefined : userOf?.(peerSubject)
     const isUnknown = peerSubject !== undefined && userOf !== undefined && certifiedUser === undefined
     const refusal = isUnknown
-      ? `no rule fits its certificate ${peerSubject}`
+      ? `no rule in ssl.principal.mapping.rules matches the client certificate ${peerSubject}`
       : this.#refusal(listenerName, address, { isCounted: tls !== undefined })
     if (refusal !== undefined) {
       socket.handle({ data: () => undefined, close: () => undefined })
@@ -372,12 +372,12 @@ export class Server {
       const replaced = this.#oldestWithoutLogin(reached, { listener, address })
       if (replaced === undefined) return reached.reason
       this.#leavePlace(replaced)
-      replaced.destroy('it had not logged in, and another client needed its place')
+      replaced.destroy('the client had not logged in, and another client needed its connection slot')
     }
   }
 
   #rateRefusal(address: string): string | undefined {
-    return this.#options.mayConnect?.(address) === false ? `${address} connects too often for its quota` : undefined
+    return this.#options.mayConnect?.(address) === false ? `${address} exceeded its connection rate quota` : undefined
   }
 
   #oldestWithoutLogin(

@@ -103,7 +103,7 @@ export class Peers {
     }
     if (peer.address.host === address.host && peer.address.port === address.port) return
     peer.address = address
-    const reason = new EnvError('ECANCELED', `node ${nodeId} is reached at ${formatAddress(address)} from now on`)
+    const reason = new EnvError('ECANCELED', `node ${nodeId} has moved to ${formatAddress(address)}`)
     for (const lane of Object.values(peer.lanes)) lane.reset(reason)
     if (peer.isWatched) this.#dialWatched(peer)
   }

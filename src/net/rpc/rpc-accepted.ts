@@ -124,7 +124,7 @@ export class AcceptedPeer implements RpcSender {
   #serve(frame: RpcFrame): void {
     if (frame.kind === NOTICE) this.#options.handler.notice(frame.method, frame.payload, this)
     else if (frame.kind === REQUEST) this.#handle(frame)
-    else throw new ProtocolError(`a frame of kind ${frame.kind}, which no dialler sends`)
+    else throw new ProtocolError(`unexpected frame of kind ${frame.kind} from the connecting node`)
   }
 
   #answerHello(bytes: Buffer): void {

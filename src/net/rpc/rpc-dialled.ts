@@ -162,7 +162,7 @@ export class DialledPeer implements RpcSender {
     return new Promise((resolve, reject) => {
       if (this.isClosed) throw new EnvError('ENOTCONN', `the connection to ${this.#name()} is closed`)
       if (this.#link.unsentBytes > MEMORY.unsentToNode.size)
-        throw new EnvError('ENOBUFS', `${this.#name()} does not read: ${this.#link.unsentBytes} bytes wait to be sent to it`)
+        throw new EnvError('ENOBUFS', `${this.#name()} is not reading: ${this.#link.unsentBytes} bytes are waiting to be sent to it`)
       const id = this.#lastId === MAX_ID ? 1 : this.#lastId + 1
       this.#lastId = id
       const deadlineMs = this.#env.clock.now() + options.timeoutMs
@@ -289,14 +289,14 @@ export class DialledPeer implements RpcSender {
     else if (frame.kind === PONG) {
       this.#pongListeners.get(frame.id)?.()
       this.#pongListeners.delete(frame.id)
-    } else throw new ProtocolError(`a frame of kind ${frame.kind}, which no listener sends`)
+    } else throw new ProtocolError(`unexpected frame of kind ${frame.kind} from the listening node`)
   }
 
   /** Undefined if the request was given up before the response came. */
   #takePending({ id, method }: RpcFrame): Pending | undefined {
     const pending = this.#pending.get(id)
     if (pending === undefined) {
-      if (id > this.#lastId) throw new ProtocolError(`an answer to request ${id}, which was not sent`)
+      if (id > this.#lastId) throw new ProtocolError(`received a response to request ${id}, which was never sent`)
       return undefined
     }
     if (pending.method !== method) throw new ProtocolError(`a response to method ${method}, expected ${pending.method}`)

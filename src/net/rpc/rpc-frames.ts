@@ -110,6 +110,6 @@ export class RpcFrameReader {
   #checkLength(): void {
     const bytes = this.#payloadBytes()
     if (bytes >= 0 && bytes <= this.maxPayloadBytes) return
-    throw new ProtocolError(`a frame with ${bytes} bytes of payload was announced, between 0 and ${this.maxPayloadBytes} are allowed`)
+    throw new ProtocolError(`invalid payload size of ${bytes} bytes: expected 0 to ${this.maxPayloadBytes}`)
   }
 }

@@ -68,7 +68,7 @@ export function decodeHello(bytes: Uint8Array): RpcIdentity {
   if (type !== HELLO) throw new ProtocolError('not a hello of an Ottla node')
   if (version !== VERSION)
     throw new ProtocolError(
-      `it speaks version ${version} of the internal protocol, this node version ${VERSION}: run one release everywhere`,
+      `it uses version ${version} of the internal protocol, but this node uses version ${VERSION}: run the same release on all nodes`,
     )
   const [clusterId, nodeId, directoryId, incarnationId, nonce, levels, , release, , isBroker] = fields
   const recovery = readRecovery(fields[8])
@@ -80,7 +80,7 @@ export function decodeHello(bytes: Uint8Array): RpcIdentity {
     (nodeId as number) >= 0 &&
     Buffer.isBuffer(nonce) &&
     nonce.length === NONCE_BYTES
-  if (!isWhole || formats === undefined) throw new ProtocolError('a hello with other fields than ours')
+  if (!isWhole || formats === undefined) throw new ProtocolError('the handshake has unexpected fields')
   return {
     clusterId: clusterId as string,
     nodeId: nodeId as number,
@@ -118,8 +118,8 @@ export function recoveryMismatch(ours: Side, theirs: Side): string | undefined {
   if (ours.clusterId === '' || theirs.clusterId === '' || ours.recovery?.id === theirs.recovery?.id) return undefined
   const [later, earlier] = isLater(theirs.recovery, ours.recovery) ? [theirs, ours] : [ours, theirs]
   return (
-    `the cluster was recovered (ottla quorum recover), and the data directory of node ${earlier.nodeId} is not part of the recovery ` +
-    `that node ${later.nodeId} belongs to: start node ${earlier.nodeId} with an empty one`
+    `the cluster of node ${later.nodeId} was recovered (ottla quorum recover) without the data directory of node ${earlier.nodeId}: ` +
+    `start node ${earlier.nodeId} with an empty data directory`
   )
 }
 
@@ -154,11 +154,11 @@ export function diallerProvesFirst(ours: RpcIdentity, theirs: RpcIdentity): bool
  */
 export function mismatch(ours: RpcIdentity, theirs: RpcIdentity, expectedNodeId?: number): string | undefined {
   if (ours.clusterId !== '' && theirs.clusterId !== '' && ours.clusterId !== theirs.clusterId)
-    return `it belongs to cluster ${theirs.clusterId}, this node to cluster ${ours.clusterId}`
+    return `it belongs to cluster ${theirs.clusterId}, but this node belongs to cluster ${ours.clusterId}`
   if (expectedNodeId !== undefined && theirs.nodeId !== expectedNodeId)
-    return `node ${theirs.nodeId} listens where node ${expectedNodeId} is expected: look at the addresses of the voters`
+    return `expected node ${expectedNodeId} at this address, but found node ${theirs.nodeId}: check the addresses of the voters`
   if (theirs.nodeId === ours.nodeId && theirs.incarnationId !== ours.incarnationId)
-    return `it has the same node id as this node, ${ours.nodeId}: give each node its own`
+    return `it has the same node id as this node, ${ours.nodeId}: give each node its own id`
   return formatMismatch(ours, theirs)
 }
 
@@ -175,7 +175,7 @@ function unreadable(
   if (level === 0 || (min <= level && level <= max)) return undefined
   const [known, which] = level > max ? [`up to ${max}`, 'a newer'] : [`from ${min} on`, 'an older']
   return (
-    `the cluster of node ${writerId} is at ottla.version ${level}, and node ${nodeId} supports it ${known}: ` +
+    `the cluster of node ${writerId} is at ottla.version ${level}, but node ${nodeId} supports only versions ${known}: ` +
     `start node ${nodeId} with ${which} release of Ottla`
   )
 }

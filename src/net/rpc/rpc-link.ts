@@ -212,7 +212,7 @@ export class RpcLink {
     const silentMs = this.#paused ? 0 : now - this.#heardAt
     const { dialled } = this.#options
     if (silentMs >= (dialled ? SILENT_DIALLED_MS : SILENT_ACCEPTED_MS)) {
-      this.#gone(new EnvError('ETIMEDOUT', `nothing was heard from ${this.remoteHost} for ${Math.round(silentMs)} ms`))
+      this.#gone(new EnvError('ETIMEDOUT', `nothing was received from ${this.remoteHost} for ${Math.round(silentMs)} ms`))
       return
     }
     if (this.#full) {

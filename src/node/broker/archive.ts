@@ -100,7 +100,7 @@ async function warnOfFormerArchive({ logger }: Env, meta: Kv): Promise<void> {
   if ((await meta.get(ARCHIVE_KEYS.keptManifest)) === undefined || (await meta.get(ARCHIVE_KEYS.isLeft)) !== undefined) return
   logger.log('warn', 'started without the archive that this node had', {
     effect: 'new records are not backed up',
-    advice: 'if that is a mistake, start it again with --archive',
+    advice: 'if that is not intended, restart the node with --archive',
   })
   await meta.batch([archiveFlag('isLeft')], { sync: false })
 }

@@ -23,12 +23,12 @@ export function openAuthorizer(
     },
   })
   const { superUsers, allowsWithoutAcl, isOlderName } = options
-  const note = isOlderName ? { note: `${config['authorizer.class.name']} has the rules of Kafka's StandardAuthorizer here` } : {}
+  const note = isOlderName ? { note: `${config['authorizer.class.name']} is treated as Kafka's StandardAuthorizer` } : {}
   env.logger.log('info', 'decides by ACLs what clients may do', { acls: acls.size, superUsers, allowsWithoutAcl, ...note })
   if (acls.size === 0 && superUsers.length === 0 && !allowsWithoutAcl)
     env.logger.log('warn', 'refuses every client', {
       cause: 'there are no ACLs and no super.users',
-      advice: 'name a user who may create ACLs: super.users=User:NAME. Clients that do not log in are User:ANONYMOUS',
+      advice: 'configure a user who may create ACLs: super.users=User:NAME. Clients that do not log in are User:ANONYMOUS',
     })
   return authorizer
 }

@@ -117,7 +117,7 @@ export class ListenerKeys {
     for (const setting of changed) {
       const isKnown = this.#listeners.some(({ name }) => isOf(setting, name))
       if (!isKnown && settings.has(setting))
-        throw new ConfigError(setting, `${setting}: there is no listener with TLS of that name. ${this.#namesOfListeners()}`)
+        throw new ConfigError(setting, `${setting}: there is no TLS listener with that name. ${this.#namesOfListeners()}`)
     }
     for (const listener of this.#listeners) {
       if (!changed.some(setting => isOf(setting, listener.name))) continue
@@ -140,18 +140,18 @@ export class ListenerKeys {
     const before = await this.#env.net.certificateOf(current)
     const allows = (kind: 'dn' | 'san') => listenerValue(config, `ssl.allow.${kind}.changes`, { listener: name })
     const advice = (kind: 'dn' | 'san') =>
-      `If that is intended, set listener.name.${name.toLowerCase()}.ssl.allow.${kind}.changes=true with it`
+      `If that is intended, set listener.name.${name.toLowerCase()}.ssl.allow.${kind}.changes=true in the same request`
     if (!allows('dn') && after.subject.toLowerCase() !== before.subject.toLowerCase())
       throw new ConfigError(
         key,
-        `Listener ${name}: the new certificate is for ${after.subject}, and the one in use for ${before.subject}. ${advice('dn')}`,
+        `Listener ${name}: the new certificate is for ${after.subject}, but the current one is for ${before.subject}. ${advice('dn')}`,
       )
     const missing = before.alternatives.filter(each => !after.alternatives.includes(each))
     if (!allows('san') && missing.length > 0)
       throw new ConfigError(
         key,
-        `Listener ${name}: the new certificate lacks names of the one in use: ${missing.join(', ')}. ` +
-          `Clients that connect by them would refuse it. ${advice('san')}`,
+        `Listener ${name}: the new certificate lacks host names that the current one has: ${missing.join(', ')}. ` +
+          `Clients that connect to these names would reject it. ${advice('san')}`,
       )
   }
 
@@ -221,8 +221,8 @@ export class ListenerKeys {
     if (!isIgnored || this.#atStart['ssl.client.auth'] === 'none') return
     this.#env.logger.log('warn', 'asks no client for a certificate', {
       listener: name,
-      cause: 'ssl.client.auth does not count for listeners with SASL_SSL',
-      advice: `set listener.name.${name.toLowerCase()}.ssl.client.auth if clients must log in and show a certificate`,
+      cause: 'ssl.client.auth does not apply to SASL_SSL listeners',
+      advice: `set listener.name.${name.toLowerCase()}.ssl.client.auth if clients must log in and present a certificate`,
     })
   }
 
@@ -239,7 +239,7 @@ export class ListenerKeys {
       if (!(error instanceof EnvError)) throw error
       const message = `Listener ${listener.name}: ${error.message}`
       if (message.includes('ssl.cipher.suites')) throw new ConfigError('ssl.cipher.suites', message)
-      throw new ConfigError('ssl.keystore.location', `${message}. For tests, --tls without a key store makes a certificate`)
+      throw new ConfigError('ssl.keystore.location', `${message}. For tests, --tls without a key store generates a certificate`)
     })
     return keys
   }

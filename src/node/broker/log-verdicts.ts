@@ -40,8 +40,9 @@ function isOldDirectory(env: Env, { directory, member, memory: { seen } }: Direc
   env.logger.log('error', 'found an old copy of the data directory', {
     directory,
     cause,
-    effect: 'its logs count for nothing until they have caught up with other replicas',
-    advice: 'start the other nodes. A partition that no other node has a complete copy of waits for you to elect a leader uncleanly',
+    effect: 'its replicas cannot lead or join the ISR until they have caught up with other replicas',
+    advice:
+      'start the other nodes. If no other node has a complete replica of a partition, it stays offline until you run an unclean election',
   })
   return true
 }

@@ -203,7 +203,7 @@ export class Registration {
     }
     // The image here does not contain the registration yet.
     if (publisher.image.offset <= this.#brokerEpoch) return
-    const what = registered === undefined ? 'was unregistered' : 'has another process now, registered after this one'
+    const what = registered === undefined ? 'was unregistered' : 'was registered again by a newer process'
     this.#o.fail(new EnvError('EEXIST', `Node ${nodeId} ${what}; this process stops.`))
   }
 

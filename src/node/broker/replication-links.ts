@@ -29,7 +29,7 @@ export function replicationWorld(
     },
     fetchFrom: (leaderId, payload, timeoutMs) =>
       others === undefined
-        ? Promise.reject(new Error('a node alone follows nobody'))
+        ? Promise.reject(new Error('a single node has no leader to fetch from'))
         : others.network.peers.requestPooled(leaderId, 'data', RPC_FETCH, payload, { timeoutMs }),
     localStartOf: async (leaderId, { isEmpty, ...question }) => {
       const skipsArchived = isEmpty && config.current['follower.fetch.last.tiered.offset.enable']

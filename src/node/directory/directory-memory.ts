@@ -85,7 +85,7 @@ export function whyOld(o: {
   const { seen, registered, identity, metadataEndOffset, lostMetadataOffset } = o
   // The controller itself notices a replaced disk.
   if (registered === undefined || registered.directoryId !== identity.directoryId) return undefined
-  if (lostMetadataOffset > 0) return `its metadata log went on to offset ${lostMetadataOffset} after the copy was made`
+  if (lostMetadataOffset > 0) return `its metadata log grew to offset ${lostMetadataOffset} after the copy was made`
   if (seen === undefined) return undefined
   if (registered.brokerEpoch === identity.previousBrokerEpoch) return undefined
   if (!seen.processes.includes(registered.incarnationId)) {

@@ -81,7 +81,7 @@ export async function refuseForeignDirectory(disk: Disk, directory: string): Pro
     const [found, wanted] = kind === 'file' ? ['a file', 'a folder'] : ['a folder', 'a file']
     throw new EnvError(
       'EEXIST',
-      `${directory}/${name} is ${found}, where Ottla keeps ${wanted}. Restore the directory from a copy, or name another data directory.`,
+      `${directory}/${name} is ${found}, but should be ${wanted}. Restore the directory from a backup, or use another data directory.`,
     )
   }
   const names = entries.map(({ name }) => name)
@@ -92,10 +92,10 @@ export async function refuseForeignDirectory(disk: Disk, directory: string): Pro
   const isOurs = names.some(name => Object.hasOwn(OURS, name))
   const foreign = names.filter(name => !Object.hasOwn(OURS, name) && !NEUTRAL.test(name) && !(isOurs && name === META_PROPERTIES))
   if (foreign.length === 0) return false
-  const kafka = foreign.includes(META_PROPERTIES) ? " It looks like Apache Kafka's, whose files Ottla does not take over." : ''
+  const kafka = foreign.includes(META_PROPERTIES) ? ' It looks like an Apache Kafka data directory, which Ottla cannot use.' : ''
   throw new EnvError(
     'EEXIST',
-    `${directory} holds files that are not Ottla's (${foreign.slice(0, 5).join(', ')}).${kafka} Name an empty directory.`,
+    `${directory} holds files that are not Ottla's (${foreign.slice(0, 5).join(', ')}).${kafka} Use an empty directory.`,
   )
 }
 
@@ -109,12 +109,13 @@ export async function entriesOf(disk: Disk, directory: string): Promise<readonly
       case 'ENOENT':
         return []
       case 'ENOTDIR':
-        throw new EnvError('EEXIST', `${directory} is a file, not a directory. Name a directory for the data.`, { cause: error })
+        throw new EnvError('EEXIST', `${directory} is a file, not a directory. Specify a directory for the data.`, { cause: error })
       case 'EACCES':
       case 'EPERM':
         throw new EnvError(
           'EACCES',
-          `${directory} cannot be read by this user (${error.code}). Make the directory and all in it this user's, or name another.`,
+          `${directory} cannot be read by this user (${error.code}). ` +
+            'Make this user the owner of the directory and its contents, or use another directory.',
           { cause: error },
         )
       default:
@@ -144,13 +145,13 @@ export async function openIdentity(env: Env, o: IdentityOptions): Promise<Identi
   if (nodeId !== o.nodeId) {
     throw new EnvError(
       'EEXIST',
-      `${o.directory} belongs to node ${nodeId}, but this is node ${o.nodeId}. Set node.id=${nodeId}, or name another data directory.`,
+      `${o.directory} belongs to node ${nodeId}, but this is node ${o.nodeId}. Set node.id=${nodeId}, or use another data directory.`,
     )
   }
   if (o.clusterId !== undefined && clusterId !== '' && o.clusterId !== clusterId) {
     throw new EnvError(
       'EEXIST',
-      `${o.directory} belongs to cluster ${clusterId}, but this node was started for cluster ${o.clusterId}. Name another data directory.`,
+      `${o.directory} belongs to cluster ${clusterId}, but this node was started for cluster ${o.clusterId}. Use another data directory.`,
     )
   }
   const previousBrokerEpoch = await takeCleanMark(o.meta)
@@ -207,7 +208,7 @@ export async function writeIdentity(
   identity: Membership & { readonly nodeId: number; readonly directoryId: Uuid },
   more: readonly KvOperation[],
 ): Promise<void> {
-  if ((await o.meta.get(IDENTITY_KEY)) !== undefined) throw new EnvError('EEXIST', `${o.directory} is a node's already`)
+  if ((await o.meta.get(IDENTITY_KEY)) !== undefined) throw new EnvError('EEXIST', `${o.directory} already belongs to a node`)
   await o.meta.batch([...more, ...identityOperations({ ...identity, voters: inOrder(identity.voters) })], { sync: true })
 }
 
@@ -301,10 +302,10 @@ export async function refuseLostIdentity(disk: Disk, directory: string, firstAdv
     if (left.length === 0) continue
     throw new EnvError(
       'ECORRUPT',
-      `${directory} holds data (${path}/${left[0]}) but not the identity of its node: its database 'meta' is missing or was damaged. ` +
+      `${directory} holds data (${path}/${left[0]}) but no node identity: its database 'meta' is missing or was damaged. ` +
         firstAdvice +
-        'A node alone: restore the directory from a copy. One of a cluster: name an empty one and let the node vote anew (ottla quorum remove, then add). ' +
-        'What only this node held is lost then.',
+        'For a single node, restore the directory from a backup. In a cluster, start with an empty directory and add the node as a voter again (ottla quorum remove, then add). ' +
+        'Data that only this node had is then lost.',
     )
   }
 }
@@ -315,7 +316,7 @@ function readIdentity(bytes: Buffer, directory: string): { clusterId: Uuid | '';
   if (type !== IDENTITY || version > VERSION || (typeof format === 'number' && format > FORMAT_VERSION)) {
     throw new EnvError(
       'EEXIST',
-      `${directory} was written by a newer Ottla (format ${format}, known here: ${FORMAT_VERSION}). Start that version.`,
+      `${directory} was written by a newer Ottla (format ${format}; this release supports ${FORMAT_VERSION}). Start that version.`,
     )
   }
   if (typeof clusterId !== 'string' || typeof directoryId !== 'string' || !Number.isSafeInteger(nodeId) || !isUuid(directoryId))

@@ -11,21 +11,26 @@ export async function whyUnusable(disk: Disk, directory: string, error: unknown)
     case undefined:
       return error
     case 'EROFS':
-      return new EnvError('EROFS', `${directory} is on a read-only file system. Mount it for writing, or name another data directory.`, {
+      return new EnvError('EROFS', `${directory} is on a read-only file system. Mount it read-write, or use another data directory.`, {
         cause,
       })
     case 'EACCES':
     case 'EPERM':
       return new EnvError(
         'EACCES',
-        `${directory} cannot be written to by this user (${cause.code}). Make the directory and all in it this user's, or name another.`,
+        `${directory} cannot be written to by this user (${cause.code}). ` +
+          'Make this user the owner of the directory and its contents, or use another directory.',
         { cause },
       )
     case 'ENOENT':
       // The error of mkdir if the parent folder cannot be written to.
-      return new EnvError('ENOENT', `${directory} cannot be made: is the file system read-only? Make it, or name another data directory.`, {
-        cause,
-      })
+      return new EnvError(
+        'ENOENT',
+        `${directory} cannot be created: is the file system read-only? Create it, or use another data directory.`,
+        {
+          cause,
+        },
+      )
     default:
       return error
   }

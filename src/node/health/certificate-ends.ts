@@ -48,7 +48,7 @@ export class CertificateEnds {
       if (state === 'valid' || (watched.logged?.state === state && clock.now() < watched.logged.at + DAY_MS)) continue
       watched.logged = { state, at: clock.now() }
       const facts = { listener, endsAt: new Date(watched.endsAt).toISOString() }
-      const advice = 'replace its file; the node reads it again without a restart'
+      const advice = 'replace the certificate file; the node reloads it without a restart'
       if (state === 'ended') logger.log('error', 'found a certificate that has ended', { ...facts, effect: 'clients refuse it', advice })
       else logger.log('warn', 'found a certificate that ends soon', { ...facts, advice })
     }

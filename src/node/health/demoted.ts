@@ -38,7 +38,7 @@ export function logDemotions(logger: Logger, { brokers }: MetadataImage, logged:
       reason,
       waitMs,
       peersWaitMs,
-      effect: 'it leads, and is in sync, only where no other replica can stand in for it',
+      effect: 'the node stays a leader or in the ISR only where no other replica can replace it',
       advice: `check the ${reason === 'disk' ? 'disk' : 'network'} and the CPU load of that node`,
     })
   }

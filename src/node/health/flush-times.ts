@@ -158,8 +158,8 @@ export class FlushTimes {
       this.env.logger.log('warn', 'found a slow disk', {
         directory,
         flushMs,
-        effect: 'records of partitions with a replica here are acknowledged that late',
-        advice: 'check the disk, the other programs that use it, and the CPU load',
+        effect: 'writes to partitions with a replica on this node wait for these flushes',
+        advice: 'check the disk, other programs that use it, and the CPU load',
       })
   }
 }

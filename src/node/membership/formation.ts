@@ -63,7 +63,7 @@ export function conclude(seeker: Seeker, answers: Iterable<NodeFacts>, newCluste
     const other = rest.find(({ clusterId }) => clusterId !== first.clusterId)
     if (other !== undefined) {
       const where = `node ${first.nodeId} belongs to cluster ${first.clusterId}, node ${other.nodeId} to ${other.clusterId}`
-      return { type: 'refused', reason: `The addresses given lead to two clusters: ${where}` }
+      return { type: 'refused', reason: `The configured addresses belong to two clusters: ${where}` }
     }
     if (seeker.clusterId !== undefined && seeker.clusterId !== first.clusterId) {
       const reason = `node ${first.nodeId} belongs to cluster ${first.clusterId}, but this node was started for cluster ${seeker.clusterId}`
@@ -116,7 +116,7 @@ export function decodeFacts(bytes: Uint8Array): NodeFacts {
     Array.isArray(configured) &&
     configured.every(isNodeId)
   if (!isWhole || voters === undefined || addresses === undefined)
-    throw new ProtocolError('a node described itself in a form that Ottla does not use')
+    throw new ProtocolError('a node sent its description in an unknown format')
   return { nodeId: nodeId as number, directoryId, clusterId, voters, configured, addresses }
 }
 

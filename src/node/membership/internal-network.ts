@@ -43,7 +43,7 @@ export class InternalNetwork {
     const { host, port } = o.listener
     const server = await RpcServer.open(env, { host, port, secret, self, handler: table, maxFrameBytes: MAX_FRAME_BYTES }).catch(error => {
       if (!(error instanceof EnvError)) throw error
-      throw new EnvError(error.code, `The listener for the other nodes cannot be opened (internal.port): ${error.message}`, {
+      throw new EnvError(error.code, `The internal listener cannot be opened (internal.port): ${error.message}`, {
         cause: error,
       })
     })
@@ -106,7 +106,7 @@ class MethodTable implements RpcHandler {
   }
 
   notice(method: number, payload: Buffer, from: RpcSender): void {
-    if (payload.length === 0) throw new ProtocolError(`notice ${method} without content`)
+    if (payload.length === 0) throw new ProtocolError(`internal message ${method} has no payload`)
     this.#check(from)
     this.notices.get(method)?.(payload, from)
   }
@@ -132,7 +132,7 @@ export async function clusterSecret(env: Env, config: Config, stored: string | u
   if (secret === undefined)
     throw new ConfigError(
       'cluster.secret',
-      'A node that works with others needs the secret they know each other by: set cluster.secret (or cluster.secret.file) to the same text on all of them',
+      'The nodes of a cluster authenticate each other with a shared secret: set cluster.secret (or cluster.secret.file) to the same value on all nodes',
     )
   return secret
 }
@@ -148,7 +148,7 @@ export function warnOfShortSecret({ logger }: Env, secret: string): void {
   if (secret.length >= SAFE_SECRET_LENGTH) return
   logger.log('warn', 'the cluster secret is short enough to be guessed', {
     characters: secret.length,
-    advice: `when you can stop all nodes at once, give them one of at least ${SAFE_SECRET_LENGTH} random characters`,
+    advice: `when you can stop all nodes at once, give them a secret of at least ${SAFE_SECRET_LENGTH} random characters`,
   })
 }
 

@@ -67,7 +67,7 @@ export async function joinCluster(env: Env, identity: Identity, o: JoiningOption
   const questions = questionsOf(o, nodeId)
   const pause = new GrowingPause({ ...PAUSE, firstMs: FIRST_PAUSE_MS })
   let sayAt = env.clock.now() + LOG_EVERY_MS
-  o.waits(() => `node ${nodeId} has an empty data directory and looks for its cluster${unanswered(failures)}`)
+  o.waits(() => `node ${nodeId} has an empty data directory and is looking for its cluster${unanswered(failures)}`)
   while (!o.isClosing()) {
     await Promise.all(questions.map(question => ask(o.peers, question, answers, failures)))
     // All nodes may have the same bootstrap servers, so this node may have asked itself.
@@ -99,7 +99,9 @@ export async function rejoinCluster(env: Env, identity: Identity, recoveryId: st
   const failures = new Map<string, Error>()
   const questions = everyQuestion(o, nodeId)
   const pause = new GrowingPause({ ...PAUSE, firstMs: FIRST_PAUSE_MS })
-  o.waits(() => `node ${nodeId} looks for the cluster of recovery ${recoveryId} (controller.quorum.rejoin)${unanswered(failures)}`)
+  o.waits(
+    () => `node ${nodeId} is looking for the cluster with recovery id ${recoveryId} (controller.quorum.rejoin)${unanswered(failures)}`,
+  )
   const search = async (): Promise<NodeFacts> => {
     for (; !o.isClosing(); await sleep(env.clock, pause.next())) {
       const answers = new Map<number, NodeFacts>()
@@ -152,7 +154,7 @@ export async function lookForOthers(
 function throwIfRefused({ nodeId }: Identity, answers: ReadonlyMap<number, NodeFacts>, failures: ReadonlyMap<string, Error>): void {
   const refused = [...failures].find(([, error]) => error instanceof EnvError && error.code === 'EACCES')
   if (refused === undefined || answers.size > 0) return
-  throw new EnvError('EACCES', `Node ${nodeId} cannot join its cluster by ${refused[0]}: ${refused[1].message}`)
+  throw new EnvError('EACCES', `Node ${nodeId} cannot join its cluster through ${refused[0]}: ${refused[1].message}`)
 }
 
 /** The ids in controller.quorum.voters, in ascending order. */
@@ -187,7 +189,7 @@ async function ask(peers: Peers, { nodeId, address }: Question, answers: Map<num
     const { identity, payload } = await peers.requestAt(address, RPC_CLUSTER_INFO, [], { timeoutMs: ANSWER_TIMEOUT_MS })
     const facts = decodeFacts(payload)
     if (facts.nodeId !== identity.nodeId || (nodeId !== undefined && facts.nodeId !== nodeId))
-      throw new ProtocolError(`node ${identity.nodeId} is there${nodeId === undefined ? '' : `, not node ${nodeId}`}`)
+      throw new ProtocolError(`the address belongs to node ${identity.nodeId}${nodeId === undefined ? '' : `, not node ${nodeId}`}`)
     answers.set(facts.nodeId, { ...facts, recovery: identity.recovery })
     failures.delete(where)
   } catch (error) {
@@ -201,7 +203,7 @@ function unanswered(failures: ReadonlyMap<string, Error>): string {
   return failures.size === 0 ? '' : `; no node responds at ${[...failures.keys()].sort().join(', ')}`
 }
 
-const ALL_ARE_BLANK = 'only nodes that are in their controller.quorum.voters form a new cluster'
+const ALL_ARE_BLANK = 'a node can form a new cluster only if it is listed in its own controller.quorum.voters'
 const NOBODY_TO_JOIN =
   'no node responds at the address to join. It must be the internal port of a running node, by default its client port + 1000. ' +
   'A node that was started as plain `ottla start` has no internal port: start it again with --cluster-secret-file and the same secret'

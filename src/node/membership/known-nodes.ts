@@ -26,7 +26,7 @@ export async function readNetwork(meta: Kv): Promise<KnownNetwork> {
   const { type, version, fields } = unpack(bytes, 'known nodes')
   const [internalPort, secret, addresses, level] = [fields[0], fields[1], readAddresses(fields[2]), fields[3]]
   if (type !== NETWORK || version !== VERSION || addresses === undefined)
-    throw new PackError('what the data directory knows of other nodes is damaged')
+    throw new PackError('the list of known nodes in the data directory is damaged')
   return {
     internalPort: Number.isSafeInteger(internalPort) ? (internalPort as number) : undefined,
     secret: typeof secret === 'string' ? secret : undefined,

@@ -146,10 +146,10 @@ function whyNoController(
     `node ${nodeId} waits for a controller`,
     `the voters are ${idsOf(quorum.voters).join(', ')}`,
     ...(quorum.leaderId === -1 && 2 * (silent.length + replaced.length) < quorum.voters.length ? [MAJORITY_RUNS] : []),
-    ...(silent.length > 0 ? [`no answer from ${idsOf(silent).join(', ')}`] : []),
-    ...(replaced.length > 0 ? [`another data directory, and so no vote, on ${idsOf(replaced).join(', ')}`] : []),
-    ...(quorum.lostOffset > quorum.logEndOffset ? ['its own data directory is an old copy, and its log says what to do'] : []),
-    ...(history.rivalId === -1 ? [] : [`node ${history.rivalId} has another history of the metadata, and the log says what to do`]),
+    ...(silent.length > 0 ? [`no response from ${idsOf(silent).join(', ')}`] : []),
+    ...(replaced.length > 0 ? [`the data directory was replaced on ${idsOf(replaced).join(', ')}, which therefore cannot vote`] : []),
+    ...(quorum.lostOffset > quorum.logEndOffset ? ['its own data directory is an old copy (see its log for what to do)'] : []),
+    ...(history.rivalId === -1 ? [] : [`the metadata log of node ${history.rivalId} has diverged (see this node's log for what to do)`]),
   ].join('; ')
 }
 
@@ -234,7 +234,7 @@ function openController(env: Env, o: MemberOptions, self: Self, others: Others |
     transport: {
       request: (to, payload, timeoutMs) =>
         others === undefined
-          ? Promise.reject(new Error('a node alone asks nobody'))
+          ? Promise.reject(new Error('a single node has no other node to send a request to'))
           : others.network.peers.request(to, 'control', RPC_CONTROLLER, payload, { timeoutMs }),
     },
     timeoutMs: CONTROLLER_TIMEOUT_MS,
@@ -308,8 +308,8 @@ function checkVoters(
   if (alone && voters.length > 1)
     throw new EnvError(
       'EEXIST',
-      `${directory} is that of a node that agrees with nodes ${agreed.join(', ')}, but nothing here says how to reach them. ` +
-        'Set cluster.secret and internal.port as they were, or name another data directory.',
+      `${directory} belongs to a cluster with voters ${agreed.join(', ')}, but this node is not configured to reach them. ` +
+        'Set cluster.secret and internal.port to their previous values, or use another data directory.',
     )
   if (alone) return
   if (configured.length > 0 && configured.join() !== agreed.join())
@@ -320,8 +320,8 @@ function checkVoters(
   if (votes && isVoter(identity) && !isController && recovery === undefined)
     throw new EnvError(
       'EEXIST',
-      `${directory} is that of a voter of cluster ${identity.clusterId}, but process.roles is ${config['process.roles']}. ` +
-        'Set process.roles=broker,controller, or name another data directory.',
+      `${directory} belongs to a voter of cluster ${identity.clusterId}, but process.roles is ${config['process.roles']}. ` +
+        'Set process.roles=broker,controller, or use another data directory.',
     )
   if (!votes && isController)
     env.logger.log('warn', 'joined without a voice: the voters are agreed on', { nodeId: identity.nodeId, voters: agreed })

@@ -63,7 +63,7 @@ export class Console {
         if (state === 'in service' && this.#node!.node.flushes.hungMs > 0) return text(503, 'the disk hangs')
         return text(state === 'in service' ? 200 : 503, state)
       default:
-        return text(404, `There is no ${plainText(path)}, but /metrics, /health/live and /health/ready.`)
+        return text(404, `Unknown path ${plainText(path)}. Use /metrics, /health/live or /health/ready.`)
     }
   }
 

@@ -22,7 +22,7 @@ export async function readMark(meta: Kv): Promise<RecoveryMark | undefined> {
   if (type !== MARK || version !== VERSION) throw newerError('mark of a recovery', { type, version })
   const [recovery, unfinished] = [readRecovery(fields[0]), fields[1]]
   if (recovery === undefined || (unfinished !== null && unfinished !== 'recover' && unfinished !== 'rejoin'))
-    throw new PackError('the mark of a recovery in the data directory is damaged')
+    throw new PackError('the recovery marker in the data directory is damaged')
   return { recovery, unfinished }
 }
 

@@ -84,8 +84,8 @@ export class HistoryKeeper {
     if (!other.mustYield) this.#report(other)
     else if (this.#phase === 'broker runs') {
       const text =
-        `Node ${nodeId} has another history of the metadata than controller ${other.nodeId}: ${CAUSE}. ` +
-        'Start this node again, with the same data directory. It then takes over the history of the cluster, and keeps its records.'
+        `The metadata log of node ${nodeId} has diverged from that of controller ${other.nodeId}: ${CAUSE}. ` +
+        "Restart this node with the same data directory. It will adopt the cluster's metadata, and keep its records."
       this.#env.clock.turn(() => lifetime.giveUp(new RestartNeeded(text)))
     } else {
       this.#phase = 'yielding'
@@ -104,10 +104,10 @@ export class HistoryKeeper {
     this.#env.logger.log('error', 'met another history of the metadata', {
       otherNodeId: nodeId,
       cause: CAUSE,
-      effect: foundBy === 'voter' ? 'the two nodes do not elect each other' : 'this node does not follow that controller',
+      effect: foundBy === 'voter' ? 'the two nodes do not vote for each other' : 'this node does not follow that controller',
       advice:
-        'start all voters, and the cluster settles on one history. If the missing voters are lost for good, start the nodes that are to ' +
-        'give up their history with -X controller.quorum.accept.old.copy=true. They keep their records',
+        'start all voters, so that the cluster can choose one metadata log. If the missing voters are permanently lost, start the ' +
+        'nodes that should discard their metadata with -X controller.quorum.accept.old.copy=true. They keep their records',
     })
   }
 
@@ -124,8 +124,9 @@ export class HistoryKeeper {
       endOffset,
       lostTopics:
         common === undefined ? 'unknown' : topics.filter(({ topicId }) => !common.topicsById.has(topicId)).map(({ name }) => name),
-      effect: 'topics, settings, users and ACLs are as the controller has them. Records that it cannot take over go to logs/set-aside',
-      advice: 'make the lost changes again, and see whether records are left: ottla set-aside list',
+      effect:
+        "this node now uses the controller's topics, settings, users and ACLs. Records that the cluster cannot keep are moved to logs/set-aside",
+      advice: 'repeat the lost changes, and check for records that were set aside: ottla set-aside list',
     })
     if (!hasRole(config, 'broker')) return
     const earlier = await readSplit(meta)

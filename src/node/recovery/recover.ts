@@ -86,8 +86,10 @@ export async function recoverQuorum(env: Env, o: RecoverOptions): Promise<Recove
     return left
   }
   return salvage(env, { ...o, source }, work).catch(cause => {
-    const advice = 'Restore the directory from a copy. The records are still in its folder logs.'
-    throw isDamage(cause) ? new EnvError('ECORRUPT', `Too little is left of the metadata in ${o.directory}. ${advice}`, { cause }) : cause
+    const advice = 'Restore the directory from a backup. The records are still in its logs/ folder.'
+    throw isDamage(cause)
+      ? new EnvError('ECORRUPT', `The metadata in ${o.directory} is too damaged to recover. ${advice}`, { cause })
+      : cause
   })
 }
 
@@ -124,7 +126,7 @@ async function recover(env: Env, survivor: Survivor, o: Attempt & { meta: Kv; st
   const keptBrokers = [...new Set([...o.keep, ...answering])].filter(id => id !== nodeId).sort((a, b) => a - b)
   const remaining = [...(image.brokers.has(nodeId) ? [nodeId] : []), ...keptBrokers]
   if (remaining.length === 0)
-    throw refusal(`Node ${nodeId} is no broker. Name the brokers that still have their data: --keep ${brokerIds(image).join(',')}`)
+    throw refusal(`Node ${nodeId} is not a broker. List the brokers that still have their data: --keep ${brokerIds(image).join(',')}`)
   const { image: after, partitions, settings } = planRecovery(image, { remaining, startsEmpty: o.startsEmpty, endsRetention: o.isSalvaged })
   return {
     clusterId,
@@ -178,18 +180,20 @@ async function askOthers(env: Env, survivor: Survivor): Promise<number[]> {
   for (const [i, { id, address }] of questions.entries()) {
     const [answer, where] = [answers[i]!, formatAddress(address)]
     if (answer === 'silent' && voters.some(({ nodeId }) => nodeId === id))
-      throw refusal(`Voter ${id} may still run: ${where} accepts connections, but does not respond. Resume that process, or end it.`)
+      throw refusal(
+        `Voter ${id} may still be running: ${where} accepts connections, but does not respond. Resume that process, or kill it.`,
+      )
     if (typeof answer === 'string' || answer.clusterId !== identity.clusterId) continue
     const { nodeId, directoryId, recovery } = answer
     if (isLater(recovery, undefined) && recovery!.id !== mark?.recovery.id && !isLater(mark?.recovery, recovery))
       throw refusal(
-        `The cluster was recovered already: node ${nodeId} answers at ${where}. ` +
+        `The cluster has already been recovered: node ${nodeId} responds at ${where}. ` +
           `To add this node to it, start it with -X controller.quorum.rejoin=${recovery!.id}`,
       )
     if (voters.some(voter => voter.directoryId === directoryId))
       throw refusal(
-        `Voter ${nodeId} answers at ${where}. If a majority of the voters (${voters.map(voter => voter.nodeId).join(', ')}) have their data, ` +
-          'start them, and nothing is lost. Otherwise stop them all, and recover on the one with the newest metadata.',
+        `Voter ${nodeId} responds at ${where}. If a majority of the voters (${voters.map(voter => voter.nodeId).join(', ')}) have ` +
+          'their data, start them, and nothing is lost. Otherwise stop them all, and recover on the one with the newest metadata.',
       )
     if (image.brokers.get(nodeId)?.directoryId === directoryId) brokers.push(nodeId)
   }

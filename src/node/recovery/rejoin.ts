@@ -47,7 +47,10 @@ export async function rejoin(
     // The log never goes back. The controller sends its snapshot to a node whose log ends before the recovery.
     const endOffset = log.endOffset + 1
     if (endOffset >= recovery.offset)
-      throw new EnvError('EEXIST', `${directory} was recovered itself, and cannot rejoin. Start this node with an empty data directory.`)
+      throw new EnvError(
+        'EEXIST',
+        `${directory} has been through a recovery of its own, so it cannot rejoin. Start this node with an empty data directory.`,
+      )
     await meta.batch([markOperation({ recovery, unfinished: 'rejoin' })], { sync: true })
     const epoch = log.batches.at(-1)?.epoch ?? log.snapshot?.epoch ?? 0
     await store.installSnapshot({ endOffset, epoch, chunks: [encodeVoters(voters)], removed: [] })
@@ -58,7 +61,8 @@ export async function rejoin(
   await meta.batch([...identityOperations(member), markOperation({ recovery, unfinished: null })], { sync: true })
   env.logger.log('warn', 'rejoined the recovered cluster', {
     directory,
-    effect: 'this node has no vote until `ottla quorum add`; logs that the cluster no longer keeps here go to logs/set-aside',
+    effect:
+      'this node cannot vote until you run `ottla quorum add`; replicas that are no longer assigned to it are moved to logs/set-aside',
   })
   return member
 }
@@ -67,7 +71,8 @@ export async function rejoin(
 export function shutOut(nodeId: number, by: { readonly nodeId: number; readonly recovery: Recovery }): EnvError {
   return new EnvError(
     'EEXIST',
-    `Node ${nodeId} cannot join its cluster: node ${by.nodeId} belongs to a recovery (ottla quorum recover) that this data directory is not part of. ` +
+    `Node ${nodeId} cannot join its cluster: ` +
+      `node ${by.nodeId} is in a cluster that was recovered (ottla quorum recover) without this data directory. ` +
       `Start this node with an empty data directory, or with -X controller.quorum.rejoin=${by.recovery.id} to keep its records.`,
   )
 }

@@ -76,10 +76,10 @@ export async function takeRangesFromArchive(env: Env, o: Options): Promise<void>
       await withArchivedLogs(env, archive, archived => mend(env, o, { archived, doubtful }))
     } catch (error) {
       if (!(error instanceof EnvError)) throw error
-      const advice = `Start the node with its archive. Only if that is lost for good, delete ${directory}/${MARK_FILE}.`
+      const advice = `Start the node with its archive. Delete ${directory}/${MARK_FILE} only if the archive is permanently lost.`
       throw new EnvError(
         'EINVAL',
-        `After the recovery, only the archive can tell which records have left the disk, but ${error.message}. ${advice}`,
+        `After the recovery, the node needs the archive to find its remote segments, but ${error.message}. ${advice}`,
       )
     }
   }
@@ -162,6 +162,6 @@ async function mend(
   }
   if (lost.length > 0)
     await o.archived.makeReadOnly(
-      `has records of tiered topics that the recovery has lost (${lost.join(', ')}). \`ottla restore\` brings them back`,
+      `has records of tiered topics that were lost in the recovery (${lost.join(', ')}). \`ottla restore\` brings them back`,
     )
 }

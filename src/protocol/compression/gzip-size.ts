@@ -36,7 +36,7 @@ export function gzipOutputBytes(bytes: Uint8Array, maxBytes: number): number {
 }
 
 function skipHeader(input: Bits): void {
-  if (input.take(16) !== 0x8b1f) throw damaged('no header where one must start')
+  if (input.take(16) !== 0x8b1f) throw damaged('missing header')
   const flags = input.take(16) >>> 8
   input.skipBytes(FIXED_HEADER_BYTES - 4)
   if (flags & HAS_EXTRA) input.skipBytes(input.take(16))
@@ -198,7 +198,7 @@ class Bits {
     const bit = this.#bit + count
     this.#byte += bit >>> 3
     this.#bit = bit & 7
-    if (this.#byte >= this.#bytes.length && (this.#byte > this.#bytes.length || this.#bit > 0)) throw damaged('a cut stream')
+    if (this.#byte >= this.#bytes.length && (this.#byte > this.#bytes.length || this.#bit > 0)) throw damaged('a truncated stream')
   }
 
   take(count: number): number {

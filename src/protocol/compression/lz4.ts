@@ -176,7 +176,7 @@ interface FrameHeader {
 }
 
 function readHeader(b: Buffer): FrameHeader {
-  if (readUint32(b, 0) !== MAGIC) throw damaged('no frame of the known kind')
+  if (readUint32(b, 0) !== MAGIC) throw damaged('unknown frame format')
   const flags = b[4] ?? 0
   const bd = b[5] ?? 0
   if ((flags & 0xc3) !== VERSION_1) throw damaged(`frame flags 0x${flags.toString(16)}`)
@@ -184,7 +184,7 @@ function readHeader(b: Buffer): FrameHeader {
   if ((bd & 0x8f) !== 0 || bd < BD_64_KIB) throw damaged(`block size code 0x${bd.toString(16)}`)
   const hasSize = (flags & CONTENT_SIZE) !== 0
   const checksumAt = hasSize ? 14 : 6
-  if (checksumAt >= b.length) throw damaged('a cut header')
+  if (checksumAt >= b.length) throw damaged('a truncated header')
   if (b[checksumAt] !== ((xxhash32(b, 4, checksumAt) >>> 8) & 0xff)) throw damaged('a header with a wrong checksum')
   return {
     flags,
@@ -233,7 +233,7 @@ function uncompress(block: Buffer, o: BlockBounds): Buffer {
 }
 
 function readUint32(b: Buffer, p: number): number {
-  if (p + 4 > b.length) throw damaged('a cut frame')
+  if (p + 4 > b.length) throw damaged('a truncated frame')
   return b.readUInt32LE(p)
 }
 

@@ -81,9 +81,9 @@ function findFrames(b: Buffer, maxWindowBytes: number): Frame[] {
       p = frame.end
     } else if ((magic & 0xfffffff0) >>> 0 === SKIPPABLE_MAGIC) {
       p += 8 + readUint(b, p + 4, 4)
-      if (p > b.length) throw damaged('a cut frame')
+      if (p > b.length) throw damaged('a truncated frame')
     } else {
-      throw damaged('no frame where one must start')
+      throw damaged('missing frame header')
     }
   }
   if (frames.length === 0) throw damaged('no frame')
@@ -101,7 +101,7 @@ function walkFrame(b: Buffer, start: number, maxWindowBytes: number): Frame {
   const contentBytes = sizeBytes === 0 ? undefined : readUint(b, p, sizeBytes) + (sizeBytes === 2 ? 256 : 0)
   p += sizeBytes
   const windowBytes = singleSegment ? contentBytes! : 2 ** (10 + (windowByte >>> 3)) * (1 + (windowByte & 7) / 8)
-  if (windowBytes > maxWindowBytes) throw damaged(`a window of ${windowBytes} bytes, at most ${maxWindowBytes} are kept`)
+  if (windowBytes > maxWindowBytes) throw damaged(`a window of ${windowBytes} bytes, at most ${maxWindowBytes} are supported`)
 
   const blockBytes = Math.min(windowBytes, MAX_BLOCK_BYTES)
   let maxOutputBytes = 0
@@ -114,10 +114,10 @@ function walkFrame(b: Buffer, start: number, maxWindowBytes: number): Frame {
     if (type === BLOCK_RESERVED) throw damaged('a block of an unknown type')
     maxOutputBytes += type === BLOCK_COMPRESSED ? blockBytes : size
     p += type === BLOCK_RLE ? 1 : size
-    if (p > b.length) throw damaged('a cut frame')
+    if (p > b.length) throw damaged('a truncated frame')
   }
   if (descriptor & 0x04) p += 4 // checksum
-  if (p > b.length) throw damaged('a cut frame')
+  if (p > b.length) throw damaged('a truncated frame')
   if (contentBytes !== undefined && contentBytes > maxOutputBytes) throw damaged(`a frame that declares ${contentBytes} bytes`)
   return { start, end: p, maxOutputBytes }
 }
@@ -128,7 +128,7 @@ const BLOCK_RESERVED = 3
 
 /** Reads a little-endian unsigned integer. */
 function readUint(b: Buffer, p: number, bytes: number): number {
-  if (p + bytes > b.length) throw damaged('a cut frame')
+  if (p + bytes > b.length) throw damaged('a truncated frame')
   let value = 0
   for (let i = bytes - 1; i >= 0; i--) value = value * 256 + b[p + i]!
   return value

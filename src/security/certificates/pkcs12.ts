@@ -38,7 +38,7 @@ function openPkcs12(bytes: Uint8Array, password: string | undefined): forge.pkcs
     const { message } = error as Error
     if (/is not an? PKCS#12/.test(message))
       throw new StoreError(
-        'is binary but no PKCS#12 file. A certificate becomes PEM text with: openssl x509 -inform der -in OLD -out NEW.pem',
+        'is binary but not a PKCS#12 file. Convert a DER certificate to PEM with: openssl x509 -inform der -in OLD -out NEW.pem',
         {
           cause: error,
         },
@@ -62,7 +62,7 @@ function damageOf(bytes: Buffer): string | undefined {
   if (bytes.length < expectedBytes) return `is incomplete: it has ${bytes.length} of ${expectedBytes} bytes. ${remedy}.`
   const lineEnds = bytes.length > expectedBytes && bytes.every((byte, i) => byte !== LF || bytes[i - 1] === CR)
   return lineEnds
-    ? `has other line ends, as after a checkout with git on Windows. ${remedy}, and mark it in .gitattributes: *.p12 binary`
+    ? `had its line endings converted, for example by git on Windows. ${remedy}, and mark it in .gitattributes: *.p12 binary`
     : undefined
 }
 

@@ -43,7 +43,8 @@ function parseRule(text: string): Rule {
   const [, pattern, replacement, letters] = RULE.exec(text) ?? []
   if (pattern === undefined) throw new SyntaxError(`${text} is not a rule: expected DEFAULT or RULE:pattern/replacement/`)
   const foreign = pattern.match(/\\.|&&/g)?.find(part => ONLY_IN_JAVA.test(part))
-  if (foreign !== undefined) throw new SyntaxError(`${text} has ${foreign}, which only Java's patterns know: write the rule without it`)
+  if (foreign !== undefined)
+    throw new SyntaxError(`${text} uses ${foreign}, which only Java's regular expressions support: write the rule without it`)
   const source = pattern.replace(/^(\^?)\(\?i\)/, '$1')
   const flags = source === pattern ? '' : 'i'
   return {

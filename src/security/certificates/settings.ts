@@ -132,7 +132,7 @@ function withSuites(versions: TlsVersion[], suites: readonly string[]): TlsVersi
   if (usable.length > 0) return usable
   throw new SslSettingError(
     'ssl.cipher.suites',
-    `ssl.cipher.suites has only suites of ${listed[0]}, and ssl.enabled.protocols allows only ${versions[0]}: change one of them`,
+    `ssl.cipher.suites has only suites for ${listed[0]}, but ssl.enabled.protocols allows only ${versions[0]}: change one of them`,
   )
 }
 

@@ -41,7 +41,7 @@ function pemOf(bytes: Uint8Array): string {
   if (buffer.length === 0) throw new StoreError('is empty')
   const text = savedText(buffer)
   if (BASE64_STARTS.some(start => text.startsWith(start)))
-    throw new StoreError('is base64 text, as in a Secret of Kubernetes. Decode it first: base64 -d OLD > NEW')
+    throw new StoreError('is base64 text, as in a Kubernetes Secret. Decode it first: base64 -d OLD > NEW')
   if (!text.includes('-----BEGIN ')) throw new StoreError('is neither PEM text nor a PKCS#12 file')
   return text
 }

@@ -23,7 +23,7 @@ const OPEN = `${SIGN}{`
 const CLOSE = `${SIGN}}`
 const FLAGS = /^(required|requisite|sufficient|optional)$/i
 const TOKEN = /\s+|(?:\/\/|(?<!\S)#)[^\r\n]*|\/\*[\s\S]*?\*\/|([=;{}])|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|([\w$.\-\u00a0-\uffff]+)/gy
-const BAD_TOKEN = 'A quote is not closed, or a value with other characters than letters and digits has no quotes'
+const BAD_TOKEN = 'A quote is not closed, or a value with special characters is not quoted'
 
 /** An entry of any module. */
 interface Entry {

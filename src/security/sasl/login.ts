@@ -140,7 +140,7 @@ function admit(login: Login, apiKey: number, nowMs: number): LoginResult {
     case 'loggedIn':
       return isLoggedIn(login, nowMs) || apiKey === SASL_HANDSHAKE
         ? { type: 'serve' }
-        : { type: 'close', reason: 'the session ended, and the client did not log in again' }
+        : { type: 'close', reason: 'the session expired, and the client did not log in again' }
     case 'refused':
       return { type: 'close', reason: 'the login was refused' }
   }
@@ -162,7 +162,7 @@ function takeToken(login: Login, exchange: Exchange, bytes: Uint8Array, context:
   const { mechanism, sent } = exchange
   const { accounts } = login.rules
   const before = login.session?.mechanism ?? mechanism
-  if (before !== mechanism) return refuse(login, `A client that logged in by ${before} cannot log in again by ${mechanism}`)
+  if (before !== mechanism) return refuse(login, `A client that logged in with ${before} cannot log in again with ${mechanism}`)
   if (mechanism === 'PLAIN') {
     const given = parsePlain(bytes)
     return given !== undefined && accounts.hasPassword(given) ? accept(login, exchange, { user: given.user }, context) : refuse(login)

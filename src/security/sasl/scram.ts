@@ -89,7 +89,7 @@ export function replyTo(
   const iterations = Number(count)
   if (!nonce!.startsWith(first.nonce) || nonce === first.nonce) return 'its SCRAM message does not belong to this login'
   if (iterations < LEAST_ITERATIONS || iterations > MOST_FOR_CLIENT)
-    return `it asks for ${iterations} iterations of SCRAM; this client does ${LEAST_ITERATIONS} to ${MOST_FOR_CLIENT}`
+    return `it asks for ${iterations} SCRAM iterations, but this client accepts ${LEAST_ITERATIONS} to ${MOST_FOR_CLIENT}`
   const { hash } = SCRAM[mechanism]
   const saltedPassword = stretched(hash, password, { salt: Buffer.from(salt!, 'base64'), iterations })
   const clientKey = hmacOf(hash, saltedPassword, ['Client Key'])

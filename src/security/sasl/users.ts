@@ -35,7 +35,7 @@ function usersInJson(text: string): Users | string {
   try {
     return checked(Object.entries(JSON.parse(text)))
   } catch {
-    return 'It begins like a JSON object, but it is none'
+    return 'It begins like a JSON object, but is not valid JSON'
   }
 }
 

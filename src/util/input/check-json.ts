@@ -14,7 +14,7 @@ export function whyUnfit(value: unknown, schema: Value, name = ''): string | und
   if (unknown.length > 0 || !(read instanceof Mistake)) return sentenceOn(unknown, 'field')
   const path = `${name}${read.path}`.replace(/^\./, '')
   return read.value === undefined
-    ? `${path} is missing: it is ${read.expected}.`
+    ? `${path} is missing: expected ${read.expected}.`
     : `${path} must be ${read.expected}, not ${shown(read.value)}.`
 }
 
@@ -94,7 +94,7 @@ function expected(schema: Value): string {
         ? `a text${range(schema.minLength, schema.maxLength, 'characters')}`
         : `one of ${schema.enum.join(', ')}`
     case 'integer':
-      return `a whole number from ${schema.minimum} ${schema.maximum === undefined ? 'on' : `to ${schema.maximum}`}`
+      return `a whole number ${schema.maximum === undefined ? `of ${schema.minimum} or more` : `from ${schema.minimum} to ${schema.maximum}`}`
     case 'number':
       return 'a number'
     case 'boolean':

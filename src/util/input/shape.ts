@@ -74,7 +74,7 @@ export const name: Shape<string> = value =>
   typeof value === 'string' && value !== '' ? value : new Mistake(value, 'a name that is not empty', { isRange: value === '' })
 
 export function whole(least: number, most = Number.MAX_SAFE_INTEGER): Shape<number> {
-  const expected = `a whole number ${most === Number.MAX_SAFE_INTEGER ? `from ${least} on` : `from ${least} to ${most}`}`
+  const expected = `a whole number ${most === Number.MAX_SAFE_INTEGER ? `of ${least} or more` : `from ${least} to ${most}`}`
   return value => {
     const number = numberOf(value)
     if (!Number.isInteger(number)) return new Mistake(value, expected)
@@ -86,8 +86,8 @@ export function whole(least: number, most = Number.MAX_SAFE_INTEGER): Shape<numb
 export function amount(most = Number.POSITIVE_INFINITY): Shape<number> {
   return value => {
     const number = numberOf(value)
-    if (Number.isNaN(number)) return new Mistake(value, 'a number from 0 on')
-    return number < 0 ? new Mistake(value, 'a number from 0 on', { isRange: true }) : Math.min(Math.floor(number), most)
+    if (Number.isNaN(number)) return new Mistake(value, 'a number of 0 or more')
+    return number < 0 ? new Mistake(value, 'a number of 0 or more', { isRange: true }) : Math.min(Math.floor(number), most)
   }
 }
 
@@ -220,7 +220,7 @@ export function noteUnknown(
     if (known.has(key) || value[key] === undefined || tolerated?.has(key) === true) continue
     const names = [...known.keys()]
     const near = nearestName(key, names)
-    const all = listsKnown === true && names.length > 0 ? `There are ${names.join(', ')}.` : undefined
+    const all = listsKnown === true && names.length > 0 ? `Expected one of: ${names.join(', ')}.` : undefined
     const advice = instead !== undefined && Object.hasOwn(instead, key) ? instead[key] : near === undefined ? all : `Did you mean ${near}?`
     if (advice !== undefined || tolerated === undefined) unknown.push({ name: key, advice })
   }
@@ -316,7 +316,7 @@ function mistakeError(
   unknown: readonly UnknownField[],
 ): Error {
   const field = `${name}${index === undefined ? '' : `[${index}]`}${path}`.replace(/^\./, '')
-  const what = field === '' ? `it takes ${expected}, not ${shown(value)}` : `${field} must be ${expected}, not ${shown(value)}`
+  const what = field === '' ? `expected ${expected}, not ${shown(value)}` : `${field} must be ${expected}, not ${shown(value)}`
   // A missing field may be present under another name.
   const advice = unknown.map(({ name: other, advice: text = '' }) => `. There is no option ${plainText(other)}. ${text}`.trimEnd())
   return new (isRange ? RangeError : TypeError)(`${call}: ${what}${advice.join('')}`)

@@ -25,5 +25,5 @@ export function tellUnknownTo(logger: Logger | undefined): TellUnknown {
 }
 
 function sentence(call: string, { name, advice = '' }: UnknownField): string {
-  return `${call}: there is no option ${plainText(name)}, it has no effect. ${advice}`.trimEnd()
+  return `${call}: there is no option ${plainText(name)}, so it has no effect. ${advice}`.trimEnd()
 }

@@ -130,7 +130,7 @@ describe('records and metadata', () => {
     inRestoreLab({}, async lab => {
       await expect(lab.restore(PREVIEW)).rejects.toThrow('There is no archive at memory')
       const { timeMs } = await lab.manifest()
-      await expect(lab.restore({ ...PREVIEW, atMs: timeMs - 1 })).rejects.toThrow(`begins at ${new Date(timeMs).toISOString()}`)
+      await expect(lab.restore({ ...PREVIEW, atMs: timeMs - 1 })).rejects.toThrow(` is ${new Date(timeMs).toISOString()}. Choose that time`)
       await expect(lab.restore({ ...PREVIEW, topics: ['order'] })).rejects.toThrow("had no topic 'order'")
       await expect(lab.restore({ ...PREVIEW, topics: /^x/ })).rejects.toThrow('had no topic that matches')
       await expect(lab.restore({ ...PREVIEW, topics: [/^o/, 'click'] })).rejects.toThrow("had no topic 'click'")

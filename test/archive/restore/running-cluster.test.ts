@@ -82,7 +82,7 @@ test('a deleted topic comes back under its name, with gaps and offsets beyond 2^
     await sendRestored(lab, batchAt(far), batchAt(far + 10))
     await lab.kafka.admin().deleteRecords([{ ...ORDERS, beforeOffset: far }])
     await lab.manifest()
-    await expect(restoreInto(lab, '')).rejects.toThrow("topic 'orders' exists")
+    await expect(restoreInto(lab, '')).rejects.toThrow("topic 'orders' already exists")
     await lab.kafka.admin().deleteTopics(['orders'])
     await restoreInto(lab, '', { endsRetention: true })
     lab.cluster.kill(lab.cluster.partition('orders')!.leader)

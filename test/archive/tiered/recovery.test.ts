@@ -34,7 +34,7 @@ test.each([
       await archived.produce('t', numbers(30, 30))
       await tiered.leftDisks('local.retention.ms' in configs ? 60 : 40)
     })
-    await expect(cluster.start(1, { 'archive.address': 's3://empty' })).rejects.toThrow('only the archive can tell')
+    await expect(cluster.start(1, { 'archive.address': 's3://empty' })).rejects.toThrow('the node needs the archive')
     await cluster.start(1)
     await archived.sleep(2000)
     expect(await archived.problems()).toEqual(isKnown ? [] : [expect.stringContaining('its settings are lost')])
@@ -54,12 +54,15 @@ test('if a recovery has lost a whole topic, the archive stays as it is, also aft
     await loseMetadata(tiered, () => tiered.fill())
     const before = await archived.names('')
     tiered.setStore({ refusalChance: 1 })
-    await expect(cluster.start(1)).rejects.toThrow('only the archive can tell')
+    await expect(cluster.start(1)).rejects.toThrow('the node needs the archive')
     tiered.setStore({})
     await cluster.start(1)
     await cluster.start(2)
     await archived.sleep(60_000)
-    expect([await archived.problems(1), await archived.names('')]).toEqual([[expect.stringContaining('the recovery has lost (t)')], before])
+    expect([await archived.problems(1), await archived.names('')]).toEqual([
+      [expect.stringContaining('were lost in the recovery (t)')],
+      before,
+    ])
   }, SHORT))
 
 test('so it does if only partitions are lost', () =>

@@ -212,7 +212,7 @@ test('a node with another address, or another key, says so and copies nothing', 
       await archived.createTopic('t', { partitions: 3 })
       await archived.produce('t', numbers(20))
       await archived.sleep(10_000)
-      expect((await archived.report(2)).problem).toContain('All need the same bucket or folder')
+      expect((await archived.report(2)).problem).toContain('All nodes must use the same bucket or folder')
       expect((await archived.report(3)).problem).toContain('is not encrypted')
       expect((await archived.names('tails/')).filter(name => !name.startsWith('tails/node1-'))).toEqual([])
     },
@@ -234,7 +234,7 @@ test('with a key file nothing but the writer epochs can be read, and a reader is
       for (const name of await archived.names('')) expect((await archived.store.get(name)).includes('secret')).toBe(false)
       const { store, keyId } = await openArchive(clientEnv, { address: ADDRESS, keyFile: '/key' })
       expect([...(await findRestorePoint(store)).restorePoint!.catalogue.values()][0]!.get(0)!.endOffset).toBe(1)
-      await expect(openArchive(clientEnv, { address: ADDRESS })).rejects.toThrow(`encrypted with the key ${keyId}. Name its file`)
+      await expect(openArchive(clientEnv, { address: ADDRESS })).rejects.toThrow(`encrypted with the key ${keyId}. Pass the key file`)
       await expect(openArchive(clientEnv, { address: ADDRESS, keyFile: '/other-key' })).rejects.toThrow('but the key file holds the key')
       await expect(cluster.start(1, { 'archive.key.file': '/missing' })).rejects.toThrow('/missing does not exist')
     },

@@ -56,6 +56,6 @@ test('metrics and the messages of fixtures show the budget and lost records', as
   expect(await metrics()).toMatch(/^ottla_disk_budget_bytes 20000000$.*^ottla_disk_budget_full 0$/ms)
   const view = new ClusterView({ brokers: [brokerOf(node)] } as unknown as Cluster)
   expect(await sightOf(view)).toMatch(
-    /orders-0 stands at 1, but records before 2 were deleted\.\n {2}Node 1 uses .* of its disk budget of 20\.0 MB/,
+    /its offset in orders-0 is 1, but records before 2 were deleted\.\n {2}Node 1 uses .* of its disk budget of 20\.0 MB/,
   )
 })

@@ -9,8 +9,8 @@ const ON = { 'remote.storage.enable': 'true' }
 test('settings that do not fit together are refused with INVALID_CONFIG, as in Kafka', () =>
   withTiering(async ({ archived }) => {
     const refused: [Record<string, string>, string][] = [
-      [{ 'cleanup.policy': 'compact' }, 'not for compacted topics'],
-      [{ 'cleanup.policy': 'compact,delete' }, 'not for compacted topics'],
+      [{ 'cleanup.policy': 'compact' }, 'not supported for compacted topics'],
+      [{ 'cleanup.policy': 'compact,delete' }, 'not supported for compacted topics'],
       [{ 'local.retention.ms': '10', 'retention.ms': '5' }, 'must not be more than retention.ms, which is 5'],
       [{ 'local.retention.ms': '-1' }, 'must not be more than retention.ms, which is 604800000'],
       [{ 'local.retention.bytes': '10', 'retention.bytes': '5' }, 'must not be more than retention.bytes'],
@@ -59,7 +59,7 @@ test('a topic that exists gains tiered storage, and loses it only together with 
     await tiered.alter(ON)
     await tiered.leftDisks(30)
     for (const value of ['false', null]) await expect(tiered.alter({ 'remote.storage.enable': value })).rejects.toThrow('delete.on.disable')
-    await expect(tiered.alter({ 'cleanup.policy': 'compact' })).rejects.toThrow('not for compacted topics')
+    await expect(tiered.alter({ 'cleanup.policy': 'compact' })).rejects.toThrow('not supported for compacted topics')
     await tiered.alter({ 'remote.log.copy.disable': 'true', 'local.retention.bytes': null })
     expect(await tiered.read(60)).toEqual(numbers(60))
     await tiered.alter({ 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' })
@@ -105,9 +105,9 @@ const setDefault = (name: string, key: string, value: string | null) =>
   ({ type: 'broker', name, operations: [{ operation: value === null ? 'delete' : 'set', name: key, value }] }) as const
 
 test.each([
-  ['', 'log.cleanup.policy', 'compact', 'not for compacted topics'],
-  ['', 'log.cleanup.policy', 'compact,delete', 'not for compacted topics'],
-  ['2', 'log.cleanup.policy', 'compact', 'not for compacted topics'],
+  ['', 'log.cleanup.policy', 'compact', 'not supported for compacted topics'],
+  ['', 'log.cleanup.policy', 'compact,delete', 'not supported for compacted topics'],
+  ['2', 'log.cleanup.policy', 'compact', 'not supported for compacted topics'],
   ['', 'log.retention.ms', '5', 'must not be more than retention.ms'],
 ])('a default of the brokers "%s" that a tiered topic cannot have is refused: %s=%s', (broker, key, value, text) =>
   withTiering(
@@ -139,7 +139,7 @@ test('one request cannot turn on tiered storage and make compaction the default'
     await archived.createTopic('t')
     const turnOn = { ...setDefault('t', 'remote.storage.enable', 'true'), type: 'topic' } as const
     const both = admin.incrementalAlterConfigs([turnOn, setDefault('', 'log.cleanup.policy', 'compact')])
-    await expect(both).rejects.toThrow('not for compacted topics')
+    await expect(both).rejects.toThrow('not supported for compacted topics')
   }))
 
 test('a record from the future keeps its segment on the disk no longer than the others', () =>

@@ -194,7 +194,7 @@ export function netContract(subject: Subject, certificates: () => Certificates =
           await near.until(() => near.closed)
         }
         await until(env, () => refusals.length === 1)
-        expect(refusals).toEqual(['the authority of its certificate is not among the trusted ones'])
+        expect(refusals).toEqual(['its certificate is not signed by a trusted CA'])
         expect(subjects).toEqual([])
         await listener.close()
       }),

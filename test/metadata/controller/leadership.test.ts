@@ -199,6 +199,8 @@ test('a log of another cluster stops the node', async () => {
   other.quorum.becomeLeader()
   other.quorum.propose([encodeRecord({ type: 'clusterFormed', clusterId: 'another' }, { level: 1 })])
   other.quorum.commit()
-  expect(other.failures.map(error => error.message)).toEqual(['the metadata log is of cluster another, the directory of cluster'])
+  expect(other.failures.map(error => error.message)).toEqual([
+    'the metadata log belongs to cluster another, but the data directory belongs to cluster',
+  ])
   expect(failures).toEqual([])
 })

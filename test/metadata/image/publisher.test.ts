@@ -77,10 +77,10 @@ test.each([
   [
     'of newer formats',
     encodeRecord({ type: 'featureFinalized', name: 'ottla.version', level: 99 }, { level: 1 }),
-    new RegExp(`at ottla.version 99, and this release .* up to ${rangeOf(THIS_RELEASE).max}. Start this node with a newer release`),
+    new RegExp(`at ottla.version 99, but this release .* up to ${rangeOf(THIS_RELEASE).max}. Start this node with a newer release`),
   ],
-  ['of an unknown type', pack(99, 1, []), /type 99 version 1 is not known here: it was written by a newer Ottla/],
-  ['of an unknown version', pack(5, 2, ['a', 'id']), /type 5 version 2 is not known here/],
+  ['of an unknown type', pack(99, 1, []), /type 99 version 1 is unknown to this release: it was written by a newer Ottla/],
+  ['of an unknown version', pack(5, 2, ['a', 'id']), /type 5 version 2 is unknown to this release/],
   ['with an additional field', pack(5, 1, ['a', 'id', 7]), /3 fields, expected 2/],
   ['with a field of another type', pack(5, 1, ['a', 7]), /field 1 is not a string/],
   ['that is garbage', Buffer.from('garbage'), /metadata record/],

@@ -279,7 +279,7 @@ describe('requests', () => {
     const connection = await opening
     const cut = connection.request(Metadata, { topics: null }, { timeoutMs: 100 })
     socket.deliver(Buffer.from([0, 0, 4, 0]))
-    await expect(cut).rejects.toThrow(/1024 bytes was announced/)
+    await expect(cut).rejects.toThrow(/invalid frame size of 1024 bytes/)
   })
 
   test('drained settles when a full socket accepts data again', async () => {

@@ -138,7 +138,7 @@ describe('frames', () => {
       expect(() => {
         reader.push(bytes.subarray(0, 8 + cut), frame => frames.push(String(frame)))
         reader.push(bytes.subarray(8 + cut), frame => frames.push(String(frame)))
-      }).toThrow(/0 and 1000/)
+      }).toThrow(/0 to 1000/)
       expect(frames).toEqual(['good'])
     }
   })

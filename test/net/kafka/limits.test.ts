@@ -40,12 +40,12 @@ describe('connections', () => {
     expect(counts.reached('A', '10.0.0.2', limits)?.reason).toMatch('listener A')
     expect(counts.reached('B', '10.0.0.1', limits)).toBeUndefined()
     counts.opened('B', '10.0.0.1')
-    expect(counts.reached('B', '10.0.0.1', limits)?.reason).toMatch('from 10.0.0.1')
+    expect(counts.reached('B', '10.0.0.1', limits)?.reason).toMatch('for 10.0.0.1')
     counts.opened('B', '10.0.0.2')
     expect(counts.reached('B', '10.0.0.3', limits)?.reason).toMatch('4 connections')
     counts.closed('A', '10.0.0.1')
     expect(counts.reached('A', '10.0.0.1', limits)).toBeUndefined()
-    expect(counts.reached('B', '10.0.0.2', { ...limits, maxPerIp: 1 })?.reason).toMatch('from 10.0.0.2')
+    expect(counts.reached('B', '10.0.0.2', { ...limits, maxPerIp: 1 })?.reason).toMatch('for 10.0.0.2')
   })
 
   test.each([
@@ -62,7 +62,7 @@ describe('connections', () => {
     expect(clients.map(({ destroyed }) => destroyed)).toEqual([false, true, true, true, false, false])
     for (const gone of clients.slice(1, 4)) gone.close()
     expect(server.connectionCount).toBe(3)
-    expect(new Set(reasons())).toEqual(new Set(['it had not logged in, and another client needed its place']))
+    expect(new Set(reasons())).toEqual(new Set(['the client had not logged in, and another client needed its connection slot']))
 
     // Users do not give way to clients without a login.
     for (const request of [4, 5]) {
@@ -242,7 +242,7 @@ describe('memory for requests', () => {
     world.clock.advance(8000)
     expect([stalled.destroyed, waiting.destroyed, waiting.paused]).toEqual([true, false, false])
     stalled.close()
-    expect(reasons()).toEqual(['it sent too little of a request while others waited'])
+    expect(reasons()).toEqual(['the client sent its request too slowly while other clients waited for memory'])
   })
 
   test('a huge frame that has waited gets the memory of the one before it', async () => {
@@ -330,7 +330,7 @@ describe('memory for requests', () => {
     }
     expect([stalled.destroyed, slow.destroyed]).toEqual([true, false])
     stalled.close()
-    expect(reasons()).toEqual(['a request was begun but not continued'])
+    expect(reasons()).toEqual(['the client stopped sending in the middle of a request'])
   })
 
   test('a closed connection releases all its memory', async () => {

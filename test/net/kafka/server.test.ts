@@ -260,7 +260,7 @@ describe('ends', () => {
     expect(String(bad.waiting())).toBe('re:A')
     expect(bad.ended).toBe(true)
     bad.close()
-    expect(closings()[0]).toMatch(/a frame of -?\d+ bytes was announced/)
+    expect(closings()[0]).toMatch(/invalid frame size of -?\d+ bytes/)
     good.deliver(send('B'))
     expect(handled.length).toBe(2)
     answer(1)

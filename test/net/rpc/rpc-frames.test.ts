@@ -54,7 +54,7 @@ test('a wrong length is refused after its four bytes', () => {
   for (const length of [0, 5, 107, 0x7fffffff, 0xffffffff]) {
     const bytes = Buffer.alloc(4)
     bytes.writeUInt32BE(length)
-    expect(() => new RpcFrameReader(100).push(bytes, () => true)).toThrow(/between 0 and 100 are allowed/)
+    expect(() => new RpcFrameReader(100).push(bytes, () => true)).toThrow(/expected 0 to 100/)
   }
 })
 

@@ -141,16 +141,16 @@ test('a request fails if the node has no known address or is not running', () =>
 
 test.each([
   ['another secret', { nodeId: 2, secret: Buffer.from('guessed') }, /does not know the cluster secret/],
-  ['another cluster', { nodeId: 2, clusterId: 'elsewhere' }, /belongs to cluster elsewhere, this node to cluster the-cluster/],
+  ['another cluster', { nodeId: 2, clusterId: 'elsewhere' }, /belongs to cluster elsewhere, but this node belongs to cluster the-cluster/],
   [
     'a cluster that this release cannot read',
     { nodeId: 2, formats: { level: 2, min: 1, max: 2 } },
-    /node 2 is at ottla.version 2, and node 1 supports it up to 1: start node 1 with a newer release/,
+    /node 2 is at ottla\.version 2, but node 1 supports only versions up to 1: start node 1 with a newer release/,
   ],
   [
     'a release that cannot read this cluster',
     { nodeId: 2, formats: { level: 0, min: 2, max: 3 } },
-    /node 1 is at ottla.version 1, and node 2 supports it from 2 on: start node 2 with an older release/,
+    /node 1 is at ottla\.version 1, but node 2 supports only versions from 2 on: start node 2 with an older release/,
   ],
   ['the same node id', { nodeId: 1, incarnationId: 'twin' }, /same node id as this node, 1/],
 ] as const)('%s is refused with a reason, logged once on each side', (_name, other, reason) =>
@@ -171,7 +171,7 @@ test('a different node at the expected address is refused', () =>
   withNodes([{ nodeId: 1 }, { nodeId: 2 }], async ([one, two]) => {
     one!.peers.setAddress(3, { host: '127.0.0.1', port: two!.server.port })
     const refused = one!.peers.request(3, 'control', ECHO, [], OPTIONS)
-    await expect(refused).rejects.toThrow('node 2 listens where node 3 is expected')
+    await expect(refused).rejects.toThrow('expected node 3 at this address, but found node 2')
   }))
 
 test('if two running nodes have the same id but different directories, the first one stays connected', () =>
@@ -231,7 +231,7 @@ test('a hello may be shorter or longer than ours', () => {
   const said = { clusterId: 'cluster', nodeId: 1, directoryId: 'directory', incarnationId: 'process' }
   expect(decodeHello(pack(1, 1, fields))).toEqual({ ...said, formats: { level: 0, min: 1, max: 1 } })
   expect(decodeHello(pack(1, 1, [...fields, [3, 2, 4, 9], 'more']))).toEqual({ ...said, formats: { level: 3, min: 2, max: 4 } })
-  expect(() => decodeHello(pack(1, 1, [...fields, [3, -2, 4]]))).toThrow('a hello with other fields than ours')
+  expect(() => decodeHello(pack(1, 1, [...fields, [3, -2, 4]]))).toThrow('the handshake has unexpected fields')
 })
 
 test('a hello of a later version is refused, and the message says what to do', () =>
@@ -240,7 +240,7 @@ test('a hello of a later version is refused, and the message says what to do', (
     const answer = await rawTalk(env, one!, socket => {
       socket.write([frameHead({ kind: PING, id: 0, method: 0 }, 0), frameHead({ kind: HELLO, id: 0, method: 0 }, hello.length), hello])
     })
-    expect(answer.toString()).toMatch(/version 9 of the internal protocol, this node version 1: run one release everywhere/)
+    expect(answer.toString()).toMatch(/version 9 of the internal protocol, but this node uses version 1: run the same release on all nodes/)
   }))
 
 test('a frame above the limit closes the connection even after the handshake', () =>

@@ -146,10 +146,16 @@ test('settings that the listener could not use are refused, and nothing changes'
   const location = `${LISTENER}.keystore.location`
   await refused({ [location]: '/nowhere.pem' }, /ssl.keystore.location cannot be read: .*nowhere/)
   await refused({ [location]: mixed }, /Listener SSL: .*the key does not belong to the certificate/)
-  await refused({ [location]: await store('other.pem', ours, { name: 'mallory' }) }, /is for CN=mallory, and the one in use for CN=node/)
+  await refused(
+    { [location]: await store('other.pem', ours, { name: 'mallory' }) },
+    /is for CN=mallory, but the current one is for CN=node/,
+  )
   const fewer = await store('fewer.pem', ours, { names: ['localhost'] })
-  await refused({ [location]: fewer }, /lacks names of the one in use: IP Address:127.0.0.1\. Clients that connect by them/)
-  await refused({ 'listener.name.typo.ssl.keystore.location': old }, /no listener with TLS of that name. This broker has: ssl/)
+  await refused(
+    { [location]: fewer },
+    /lacks host names that the current one has: IP Address:127.0.0.1\. Clients that connect to these names/,
+  )
+  await refused({ 'listener.name.typo.ssl.keystore.location': old }, /no TLS listener with that name\. This broker has: ssl/)
   await refused({ 'ssl.keystore.location': old }, /only per-listener using the listener prefix/)
   await refused({ [location]: old }, /broker id must be specified/, '')
   await refused({ [`${LISTENER}.client.auth`]: 'required' }, /Cannot update these configs dynamically/)

@@ -248,7 +248,7 @@ describe('the metadata log', () => {
     await scene(async s => {
       await s.registration.register(request)
       s.agree(registered(7, 'another process'))
-      expect(s.failures.map(String)).toEqual([expect.stringContaining('Node 1 has another process now')])
+      expect(s.failures.map(String)).toEqual([expect.stringContaining('Node 1 was registered again by a newer process')])
     })
   })
 

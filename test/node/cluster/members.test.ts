@@ -122,7 +122,7 @@ describe('a broker that does not vote', () => {
       await cluster.stop(3)
       expect(
         await refusal(cluster.start(3, { 'process.roles': 'broker', 'controller.quorum.voters': `1@${hostOf(1)}:${INTERNAL_PORT}` })),
-      ).toMatch(/^EEXIST: \/data is that of a voter of cluster .*Set process.roles=broker,controller/)
+      ).toMatch(/^EEXIST: \/data belongs to a voter of cluster .*Set process.roles=broker,controller/)
       cluster.kill(3)
     })
   })
@@ -169,7 +169,7 @@ describe('a node is refused', () => {
     await withCluster(async cluster => {
       const properties = { ...cluster.propertiesOf(4) }
       delete (properties as Record<string, string>)['cluster.secret']
-      expect(await refusal(cluster.startWith(4, properties))).toMatch(/A node that works with others needs the secret .*set cluster.secret/)
+      expect(await refusal(cluster.startWith(4, properties))).toMatch(/authenticate each other with a shared secret.*set cluster.secret/)
       cluster.kill(4)
     })
   })
@@ -187,7 +187,7 @@ describe('a node is refused', () => {
     await withCluster(async cluster => {
       await cluster.start(4, { 'process.roles': 'broker,controller', 'controller.quorum.voters': `4@${hostOf(4)}:${INTERNAL_PORT}` })
       await cluster.stop(4)
-      expect(await refusal(cluster.start(4))).toMatch(/^EEXIST: \/data is that of a voter of cluster/)
+      expect(await refusal(cluster.start(4))).toMatch(/^EEXIST: \/data belongs to a voter of cluster/)
       cluster.kill(4)
     })
   })

@@ -70,7 +70,7 @@ test('a cluster serves while its nodes are upgraded one by one, and then its for
     await cluster.stop(3)
     cluster.releases.delete(3)
     const why = (id: number) =>
-      `is at ottla.version ${NEXT_LEVEL}, and node ${id} supports it up to ${NEXT_LEVEL - 1}: start node ${id} with a newer release of Ottla`
+      `is at ottla.version ${NEXT_LEVEL}, but node ${id} supports only versions up to ${NEXT_LEVEL - 1}: start node ${id} with a newer release of Ottla`
     expect(await refusal(cluster.start(3))).toContain(why(3))
     expect(await refusal(cluster.start(4))).toContain(why(4))
     cluster.releases.set(3, NEXT_RELEASE)
@@ -92,7 +92,7 @@ test('a node alone can be upgraded, and not downgraded', async () => {
       await cluster.stop(1)
       cluster.releases.delete(1)
       expect(await refusal(start())).toBe(
-        `The cluster is at ottla.version ${NEXT_LEVEL}, and this release of Ottla supports it up to ${NEXT_LEVEL - 1}. Start this node with a newer release.`,
+        `The cluster is at ottla.version ${NEXT_LEVEL}, but this release of Ottla supports only versions up to ${NEXT_LEVEL - 1}. Start this node with a newer release.`,
       )
       cluster.releases.set(1, NEXT_RELEASE)
       const { image } = await start()

@@ -135,7 +135,7 @@ describe('the voters', () => {
       await new Promise<void>(resolve => clock.setTimer(5000, resolve))
       expect(await change(cluster, 'remove', alive!)).toMatchObject({
         errorCode: INVALID_REQUEST,
-        errorMessage: expect.stringContaining(`silent is node ${dead}. Start it first`),
+        errorMessage: expect.stringContaining(`no response from node ${dead}. Start it, or`),
       })
     })
   })

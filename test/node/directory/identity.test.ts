@@ -88,7 +88,7 @@ describe('a node of a larger cluster', () => {
     const write = () => withMeta(env, meta => writeIdentity({ directory: '/data', meta }, place, []))
     await write()
     expect(await open(env)).toMatchObject({ ...place, voters: [own, other], previousBrokerEpoch: -1, clean: false, formatted: false })
-    await expect(write()).rejects.toThrow("/data is a node's already")
+    await expect(write()).rejects.toThrow('/data already belongs to a node')
   })
 })
 
@@ -103,7 +103,7 @@ describe('a directory that does not belong to this node is refused with advice',
     const env = memoryEnv({ logger })
     await open(env)
     expect(await text(open(env, { nodeId: 2 }))).toBe(
-      'EEXIST: /data belongs to node 1, but this is node 2. Set node.id=1, or name another data directory.',
+      'EEXIST: /data belongs to node 1, but this is node 2. Set node.id=1, or use another data directory.',
     )
   })
 
@@ -111,14 +111,16 @@ describe('a directory that does not belong to this node is refused with advice',
     const env = memoryEnv({ logger })
     const { clusterId } = await open(env)
     expect(await open(env, { clusterId })).toMatchObject({ clusterId })
-    expect(await text(open(env, { clusterId: 'other' }))).toMatch(/^EEXIST: .*but this node was started for cluster other\. Name another/)
+    expect(await text(open(env, { clusterId: 'other' }))).toMatch(/^EEXIST: .*but this node was started for cluster other\. Use another/)
   })
 
   test('a newer format', async () => {
     const env = memoryEnv({ logger })
     const value = pack(1, 1, [3, 'c', 1, 'd'])
     await withMeta(env, meta => meta.batch([{ type: 'put', key: Buffer.from('node/identity'), value }], { sync: true }))
-    expect(await text(open(env))).toBe('EEXIST: /data was written by a newer Ottla (format 3, known here: 2). Start that version.')
+    expect(await text(open(env))).toBe(
+      'EEXIST: /data was written by a newer Ottla (format 3; this release supports 2). Start that version.',
+    )
   })
 
   test('data without an identity, because the database was lost', async () => {
@@ -129,7 +131,7 @@ describe('a directory that does not belong to this node is refused with advice',
       await (await env.disk.open('/data/meta.properties', 'create')).close()
       expect(await text(refuseForeignDirectory(env.disk, '/data'))).toBe('taken')
       expect(await text(open(env))).toMatch(
-        /^ECORRUPT: \/data holds data \(\/data\/(vote|logs\/orders-0)\) but not the identity.*restore the directory/,
+        /^ECORRUPT: \/data holds data \(\/data\/(vote|logs\/orders-0)\) but no node identity.*restore the directory/,
       )
     }
   })
@@ -141,7 +143,7 @@ describe('a directory that does not belong to this node is refused with advice',
     expect(await text(refuseForeignDirectory(env.disk, '/data'))).toBe('taken')
     await (await env.disk.open('/data/meta.properties', 'create')).close()
     expect(await text(refuseForeignDirectory(env.disk, '/data'))).toMatch(
-      /^EEXIST: \/data holds files that are not Ottla's \(meta\.properties\)\. It looks like Apache Kafka's/,
+      /^EEXIST: \/data holds files that are not Ottla's \(meta\.properties\)\. It looks like an Apache Kafka data directory/,
     )
     await env.disk.remove('/data/meta.properties')
     await open(env)

@@ -36,14 +36,14 @@ test('a path that is a file, is unreadable, or has a file in place of a folder i
   await (await door.open('/data/index', 'create')).close()
   await expect(refuseForeignDirectory(door, '/data')).rejects.toMatchObject({
     code: 'EEXIST',
-    message: expect.stringContaining('/data/index is a file, where Ottla keeps a folder. Restore'),
+    message: expect.stringContaining('/data/index is a file, but should be a folder. Restore'),
   })
   await expect(refuseForeignDirectory(door, '/data/index')).rejects.toMatchObject({
     code: 'EEXIST',
-    message: expect.stringContaining('is a file, not a directory. Name'),
+    message: expect.stringContaining('is a file, not a directory. Specify'),
   })
   await expect(refuseForeignDirectory(failing('EACCES', ['list']), '/data')).rejects.toMatchObject({
     code: 'EACCES',
-    message: expect.stringContaining("Make the directory and all in it this user's"),
+    message: expect.stringContaining('Make this user the owner of the directory and its contents'),
   })
 })

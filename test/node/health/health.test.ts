@@ -70,7 +70,7 @@ test('a node without a controller tells the command line why it waits, turns oth
     await cluster.stopAll()
     const starting = cluster.start(3)
     await sleep(cluster.clientEnv.clock, 5000)
-    expect(await whyWaits(cluster, 3)).toBe('node 3 waits for a controller; the voters are 1, 2, 3; no answer from 1, 2')
+    expect(await whyWaits(cluster, 3)).toBe('node 3 waits for a controller; the voters are 1, 2, 3; no response from 1, 2')
     await expect(whyWaits(cluster, 3, 'another')).rejects.toMatchObject({ code: 'ECONNRESET' })
     await Promise.all([starting, cluster.start(1)])
     expect(await whyWaits(cluster, 3)).toBe('')
@@ -90,7 +90,7 @@ test('the status and the watcher of the console name a node that runs and waits,
     const starting = cluster.start(3)
     await cluster.until('it waits', () => names.includes('node-waiting') && !names.includes('node-down'))
     const { warnings } = await askStatus(cluster.kafka.admin())
-    expect(warnings).toContainEqual(expect.stringContaining('runs, but does not serve: node 3 waits for a controller'))
+    expect(warnings).toContainEqual(expect.stringContaining('is running, but is not serving clients: node 3 waits for a controller'))
     cluster.heal()
     await starting
     await cluster.until('it serves', () => !names.some(name => name.startsWith('node-')))

@@ -183,7 +183,7 @@ test.each([
   ['/health/live', 200, 'in service\n'],
   ['/health/ready', 200, 'in service\n'],
   ['/health/ready?verbose', 200, 'in service\n'],
-  ['/', 404, 'There is no /, but /metrics, /health/live and /health/ready.\n'],
+  ['/', 404, 'Unknown path /. Use /metrics, /health/live or /health/ready.\n'],
 ])('%s answers %i', async (path, status, body) => {
   const response = await fetch(`${node.http}${path}`)
   expect([response.status, await response.text()]).toEqual([status, body])

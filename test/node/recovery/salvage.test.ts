@@ -75,6 +75,6 @@ test('recover switches retention off, and can be run again if it was interrupted
 test('a damaged table is refused, and nothing is changed', async () => {
   flip(metaFile('.ldb'), 20)
   const before = readdirSync(directory)
-  await expect(recover(true)).rejects.toThrow(/Too little is left of the metadata/)
+  await expect(recover(true)).rejects.toThrow(/The metadata in .* is too damaged to recover/)
   expect(readdirSync(directory)).toEqual(before)
 })

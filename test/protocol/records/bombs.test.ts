@@ -68,7 +68,7 @@ describe('a false size below the limit gets no memory', () => {
     ['gzip of 60 MiB that declares 10 bytes', 1, declaring(zeros(60), 10), 'more than'],
     ['gzip of 60 MiB that declares 30 MiB', 1, declaring(zeros(60), 30 * MIB), 'more than'],
     ['gzip of 30 MiB that declares 10 bytes', 1, declaring(zeros(30), 10), '10 declared'],
-    ['gzip of 30 MiB that is cut off', 1, zeros(30).subarray(0, -20), 'cut'],
+    ['gzip of 30 MiB that is cut off', 1, zeros(30).subarray(0, -20), 'truncated'],
     ['gzip of 1 MiB that declares more than the limit', 1, declaring(zeros(1), LIMIT + 1), 'declared'],
     ['gzip of 60 members that declare 1 MiB each', 1, Buffer.concat(Array<Buffer>(60).fill(zeros(1))), 'more than'],
     ['raw snappy that declares 30 MiB', 2, snappyOf30MiB, 'that it declares'],

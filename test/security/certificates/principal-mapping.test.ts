@@ -19,7 +19,7 @@ test.each([
 })
 
 test('a pattern that means something else outside of Java is refused', () => {
-  expect(() => principalMapping('RULE:^CN=(\\p{Alpha}+).*/$1/,DEFAULT')).toThrow("has \\p, which only Java's patterns know")
+  expect(() => principalMapping('RULE:^CN=(\\p{Alpha}+).*/$1/,DEFAULT')).toThrow("uses \\p, which only Java's regular expressions support")
 })
 
 test('a rule that cannot be read is named', () => {

@@ -39,7 +39,7 @@ test.each([
 const withWindowsLineEnds = (bytes: Buffer) => Buffer.from(bytes.toString('latin1').replaceAll('\n', '\r\n'), 'latin1')
 
 test.each<[string, (bytes: Buffer) => Uint8Array, string]>([
-  ['whose line ends git has converted', withWindowsLineEnds, 'has other line ends, as after a checkout with git on Windows'],
+  ['whose line ends git has converted', withWindowsLineEnds, 'had its line endings converted, for example by git on Windows'],
   ['that was saved as text', bytes => Buffer.from(bytes.toString('utf8')), 'was saved as text'],
   ['that was saved as Latin-1 text', bytes => Buffer.from(bytes.toString('latin1')), 'was saved as text'],
   ['without its end', bytes => bytes.subarray(0, 500), 'is incomplete: it has 500 of'],
@@ -79,7 +79,7 @@ test.each([
 
 test('cipher suites that no enabled version has are refused', async () => {
   await expect(settings({ 'ssl.cipher.suites': 'TLS_AES_256_GCM_SHA384', 'ssl.enabled.protocols': 'TLSv1.2' })).rejects.toThrow(
-    'ssl.cipher.suites has only suites of TLSv1.3, and ssl.enabled.protocols allows only TLSv1.2',
+    'ssl.cipher.suites has only suites for TLSv1.3, but ssl.enabled.protocols allows only TLSv1.2',
   )
 })
 

@@ -55,8 +55,8 @@ describe('a client that uses SCRAM', () => {
     ['a malformed message', 'hello', 'malformed'],
     ["another client's nonce", 'r=other,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096', 'does not belong'],
     ['no nonce of its own', 'r=rOprNGfwEbeRWgbNEkqO,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096', 'does not belong'],
-    ['too few iterations', `r=${nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=1`, '1 iterations'],
-    ['iterations that take minutes', `r=${nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=999999999`, '999999999 iterations'],
+    ['too few iterations', `r=${nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=1`, '1 SCRAM iterations'],
+    ['iterations that take minutes', `r=${nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=999999999`, '999999999 SCRAM iterations'],
   ])('does not answer a broker that sends %s', (_what, message, reason) => {
     expect(continueLogin(begun(), Buffer.from(message))).toMatchObject({ type: 'refused', reason: expect.stringContaining(reason) })
   })

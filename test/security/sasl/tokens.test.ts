@@ -117,6 +117,6 @@ describe('client credentials', () => {
     await kafka.producer().send({ topic: 'orders', value: 'apples' })
     expect(count).toBe(1)
     const wrong = clientCredentials({ url, clientId: 'shop', clientSecret: 'guessed', scope: 'write' })
-    await expect(wrong()).rejects.toThrow('gave no token: status 401, invalid_client')
+    await expect(wrong()).rejects.toThrow('returned no token: status 401, invalid_client')
   })
 })

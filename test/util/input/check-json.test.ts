@@ -20,16 +20,16 @@ test.each<[object, string | undefined]>([
   [{ key: null }, undefined],
   [{ key: { base64: 'YQ==' } }, undefined],
   [{ later: { id: 1, added: true } }, undefined],
-  [{ topic: undefined }, 'topic is missing: it is a text.'],
+  [{ topic: undefined }, 'topic is missing: expected a text.'],
   [{ topic: undefined, topik: 'a' }, 'There is no field topik. Did you mean topic?'],
-  [{ zzzzzz: 1 }, 'There is no field zzzzzz. There are topic, partitions, sort, settings, key, range, later.'],
+  [{ zzzzzz: 1 }, 'There is no field zzzzzz. Expected one of: topic, partitions, sort, settings, key, range, later.'],
   [{ partitions: [0, '3'] }, "partitions[1] must be a whole number from 0 to 9, not '3'."],
   [{ sort: 'size' }, "sort must be one of name, rate, not 'size'."],
   [{ settings: { 'retention.ms': 7 } }, "settings['retention.ms'] must be a text or null, not 7."],
   [{ key: 7 }, 'key must be a text or an object or null, not 7.'],
   [{ key: { base46: 'YQ==' } }, 'There is no field base46. Did you mean base64?'],
   [{ range: [1, 2] }, 'range[1] must be a text, not 2.'],
-  [{ later: { added: true } }, 'later.id is missing: it is a whole number from 0 on.'],
+  [{ later: { added: true } }, 'later.id is missing: expected a whole number of 0 or more.'],
 ])('%j: %s', (fields, sentence) => {
   expect(whyUnfit({ topic: 'orders', ...fields }, REQUEST)).toBe(sentence)
 })

@@ -207,7 +207,7 @@ function run(group: Group, event: GroupEvent, at: Instant): void {
 
 function settle(group: Group, id: number, errorCode: number, at: Instant): void {
   const write = group.writes.get(id)
-  assert(write !== undefined || group.state === 'Dead', `group ${group.groupId} has no write ${id} on its way`)
+  assert(write !== undefined || group.state === 'Dead', `group ${group.groupId} has no write ${id} in flight`)
   if (write === undefined) return
   group.writes.delete(id)
   noteStored(group, id, errorCode)

@@ -58,7 +58,7 @@ export function finishIfAllJoined(group: Group, at: Instant): void {
 
 /** The join phase has timed out. The delay of a first rebalance is prolonged if members have joined during it. */
 export function endJoinPhase(group: Group, at: Instant): void {
-  assert(TABLE.joinPhaseEnds[group.state] === 'finish', `group ${group.groupId} is ${group.state} and has a join phase`)
+  assert(TABLE.joinPhaseEnds[group.state] === 'finish', `group ${group.groupId} is ${group.state} but has a join phase`)
   const { initial } = group.joinPhase!
   if (initial === undefined || !group.grewDuringDelay || initial.remainingMs === 0) {
     finishJoinPhase(group, at)
@@ -173,7 +173,7 @@ function beginSync(group: Group, at: Instant): void {
 
 /** Removes the members, static or not, that sent no SyncGroup within the rebalance timeout. */
 export function endSyncPhase(group: Group, at: Instant): void {
-  assert(TABLE.syncPhaseEnds[group.state] === 'removeUnsynced', `group ${group.groupId} is ${group.state} and has a sync phase`)
+  assert(TABLE.syncPhaseEnds[group.state] === 'removeUnsynced', `group ${group.groupId} is ${group.state} but has a sync phase`)
   for (const memberId of [...group.unsynced]) {
     removeMember(group, group.members.get(memberId)!)
     log(group, 'removed a member', { memberId, reason: 'it did not sync' })

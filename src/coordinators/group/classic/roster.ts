@@ -156,7 +156,7 @@ export function enter(group: Group, state: GroupState, at: Instant): void {
 // -------------------------------------------------------------------------------------------------------------------------------- members
 
 export function addMember(group: Group, member: Member, protocolType: string): void {
-  assert(!group.members.has(member.memberId), `group ${group.groupId} has a member ${member.memberId}`)
+  assert(!group.members.has(member.memberId), `group ${group.groupId} already has member ${member.memberId}`)
   if (group.members.size === 0) group.protocolType = protocolType
   enlist(group, member)
   forgetPending(group, member.memberId)
@@ -279,7 +279,7 @@ const PENDING_BYTES_MAX = 4 << 20
 const PENDING_ENTRY_BYTES = 128
 
 export function addPending(group: Group, memberId: string, expiresAt: number): void {
-  assert(!group.members.has(memberId) && !group.pending.has(memberId), `group ${group.groupId} knows ${memberId}`)
+  assert(!group.members.has(memberId) && !group.pending.has(memberId), `group ${group.groupId} already knows member ${memberId}`)
   group.pending.set(memberId, { expiresAt })
   group.pendingBytes += PENDING_ENTRY_BYTES + memberId.length
   time(group, expiresAt)

@@ -95,9 +95,9 @@ function failPending(group: Group, memberId: string, at: Instant): void {
 function fail(group: Group, member: Member, at: Instant): void {
   dismiss(group, member, { errorCode: UNKNOWN_MEMBER_ID, memberId: '' }, at)
   removeMember(group, member)
-  log(group, 'removed a member', { memberId: member.memberId, reason: 'its session ended' })
+  log(group, 'removed a member', { memberId: member.memberId, reason: 'its session timed out' })
   const reaction = TABLE.memberFailed[group.state]
-  if (reaction === 'rebalance') prepareRebalance(group, `the session of ${member.memberId} ended`, at)
+  if (reaction === 'rebalance') prepareRebalance(group, `the session of ${member.memberId} timed out`, at)
   else if (reaction === 'finishIfAllJoined') finishIfAllJoined(group, at)
   else impossible(group, reaction)
 }

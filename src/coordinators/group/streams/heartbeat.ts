@@ -170,7 +170,7 @@ function statusOf(o: {
   const { topology, facts, resolved, delay, rackTags } = o
   const status: Status[] = []
   if (facts.topologyEpoch < topology.epoch) {
-    const statusDetail = `The member has the topology of epoch ${facts.topologyEpoch}, and the group that of epoch ${topology.epoch}.`
+    const statusDetail = `The member has topology epoch ${facts.topologyEpoch}, but the group has topology epoch ${topology.epoch}.`
     status.push({ statusCode: STATUS.staleTopology, statusDetail })
   }
   if (delay !== undefined)

@@ -129,7 +129,7 @@ export class StreamsGroups {
     const topology = present ?? heartbeat.body.topology
     if (isMoved) passing.endpointEpoch++
     const isOutdated = passing.endpointEpoch !== heartbeat.body.endpointInformationEpoch && topology !== null
-    const statusDetail = `Member ${shutdownBy} had a fatal error, and all members of the application shall stop.`
+    const statusDetail = `Member ${shutdownBy} had a fatal error, and all members of the application must stop.`
     return {
       ...answer,
       status: [...(answer.status ?? []), ...(shutdownBy === undefined ? [] : [{ statusCode: STATUS.shutdownApplication, statusDetail }])],
@@ -149,9 +149,12 @@ export class StreamsGroups {
     if ('errorCode' in member) return member
     const present = group.topology?.epoch
     if (topologyEpoch !== present)
-      return { errorCode: INVALID_REQUEST, errorMessage: `The group has the topology of epoch ${present}, and not of ${topologyEpoch}.` }
+      return { errorCode: INVALID_REQUEST, errorMessage: `The group has topology epoch ${present}, not ${topologyEpoch}.` }
     if (this.#descriptions.keep(groupId, topologyDescription)) return undefined
-    return { errorCode: STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED, errorMessage: 'The broker has no memory for the description.' }
+    return {
+      errorCode: STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED,
+      errorMessage: 'The broker has no memory left for the topology description.',
+    }
   }
 
   /** Undefined: there is no such group. @param isComplete  with the description of the topology, if there is one */

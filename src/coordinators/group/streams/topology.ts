@@ -90,7 +90,7 @@ function resolve(subtopologies: readonly Subtopology[], existing: CountOf): Reso
     for (const { name } of subtopology.stateChangelogTopics) partitionCounts.set(name, taskCount)
   }
   const taskCount = [...taskCounts.values()].reduce((sum, count) => sum + count, 0)
-  if (taskCount > MAX_TASKS) refuse(`The topology has ${taskCount} tasks, and at most ${MAX_TASKS} are possible.`)
+  if (taskCount > MAX_TASKS) refuse(`The topology has ${taskCount} tasks, but the limit is ${MAX_TASKS}.`)
   const missing = missingOf(subtopologies, partitionCounts, existing)
   const names = missing.map(({ name }) => name)
   const statusDetail = `Internal topics are missing: ${listed(names)}`
@@ -116,7 +116,7 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Coun
       if (known.length === 0) continue
       for (const name of repartitionSinkTopics) if (!counts.has(name)) counts.set(name, Math.max(...known))
     }
-    if (counts.size === before) refuse('Repartition topics get their records from each other alone, so they have no number of partitions.')
+    if (counts.size === before) refuse('The repartition topics only feed each other, so their partition count cannot be determined.')
   }
   for (const { repartitionSourceTopics } of subtopologies) {
     const unfed = repartitionSourceTopics.find(({ name }) => !counts.has(name))
@@ -158,7 +158,7 @@ function align(group: readonly string[], { fixed, decided, countOf }: Counts): v
       const own = `Number of partitions [${countOf(name)}] of repartition topic [${name}]`
       fail(
         STATUS.incorrectlyPartitionedTopics,
-        `${own} doesn't match number of partitions [${count}] of the source topic. It is read together with ${listed(leading)}.`,
+        `${own} doesn't match number of partitions [${count}] of the source topic. It is co-partitioned with ${listed(leading)}.`,
       )
     }
     decided.set(name, count)
@@ -173,14 +173,14 @@ function missingOf(subtopologies: readonly Subtopology[], counts: ReadonlyMap<st
       const configs = topicConfigs.map(({ key, value }) => ({ name: key, value }))
       missing.set(name, { name, numPartitions, replicationFactor: replicationFactor || -1, configs })
     } else if (there !== numPartitions)
-      fail(STATUS.incorrectlyPartitionedTopics, `Topic ${name} has ${there} partitions, and the application needs ${numPartitions}.`)
+      fail(STATUS.incorrectlyPartitionedTopics, `Topic ${name} has ${there} partitions, but the application needs ${numPartitions}.`)
   }
   return [...missing.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
 function unequal(counts: ReadonlyMap<string, number>): never {
   const each = [...counts].sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, count]) => `${name} has ${count}`)
-  return fail(STATUS.incorrectlyPartitionedTopics, `Topics that are read together need the same number of partitions: ${each.join(', ')}`)
+  return fail(STATUS.incorrectlyPartitionedTopics, `Co-partitioned topics need the same number of partitions: ${each.join(', ')}`)
 }
 
 function fail(statusCode: number, statusDetail: string): never {

@@ -38,7 +38,7 @@ async function textOf({ body }: Response): Promise<string> {
   let sizeBytes = 0
   for await (const chunk of body ?? []) {
     sizeBytes += chunk.length
-    if (sizeBytes > MOST_BODY_BYTES) throw new Error('its answer is larger than 16 MiB')
+    if (sizeBytes > MOST_BODY_BYTES) throw new Error('its response is larger than 16 MiB')
     chunks.push(chunk)
   }
   return Buffer.concat(chunks).toString()

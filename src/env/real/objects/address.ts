@@ -11,12 +11,12 @@ import { messageOf } from '../errors.ts'
 type Mistake = readonly [pattern: RegExp, cause: string]
 
 const MISTAKES: readonly Mistake[] = [
-  [/^["'`“”‘’]/, 'begins with a quote, which a file of variables or settings keeps. Leave the quotes out'],
+  [/^["'`“”‘’]/, 'begins with a quote. Env files and properties files treat quotes as part of the value, so remove them'],
   [/^\s|\p{Cc}/u, 'has a control character, or a space at its beginning'],
   [/^~/, 'begins with ~, which only a shell expands. Write the whole path'],
-  [/^\$|^%\w+%|^[^.].*(?:\$\{|\{\{)|^\{\{/, 'has a variable that nothing has replaced. Write its value'],
+  [/^\$|^%\w+%|^[^.].*(?:\$\{|\{\{)|^\{\{/, 'contains a variable that was not expanded. Write its value instead'],
   [/^-/, 'looks like an option. Put the address before it'],
-  [/^(?:off|on|no|none|true|false|null|undefined)$/i, 'is no address. For a node without an archive, leave the setting out'],
+  [/^(?:off|on|no|none|true|false|null|undefined)$/i, 'is not an address. For a node without an archive, leave the setting out'],
   [/^(?:s3[an]?[;.]?\/\/|s3[an]:|arn:aws)|^[^./][^/]*\.amazonaws\.com(?:\/|$)/i, 'is not like s3://bucket/prefix'],
   [/^file:/i, 'is not like file:///path'],
   [/^[a-z][a-z\d+.-]+:\/\//i, 'is neither s3://bucket/prefix nor a folder. For a server other than AWS, set AWS_ENDPOINT_URL'],
@@ -28,7 +28,7 @@ const MISTAKES: readonly Mistake[] = [
 ]
 const ON_OTHER_SYSTEMS: Mistake = [
   /^[a-z]:[\\/]|^\\\\/i,
-  'is a path of Windows, and this system is none. Mount the drive and give that path',
+  'is a Windows path, but this system is not Windows. Mount the drive and give that path',
 ]
 
 /**
@@ -37,12 +37,12 @@ const ON_OTHER_SYSTEMS: Mistake = [
  */
 export function folderOf(address: string, platform = process.platform): string | undefined {
   if (/^s3:/i.test(address)) return undefined
-  if (address === '') throw new EnvError('EINVAL', 'the path of a store of objects is empty')
+  if (address === '') throw new EnvError('EINVAL', 'the path of the object store is empty')
   if (/^file:\/\//i.test(address)) return pathOfUrl(address)
   const [, cause] = [...MISTAKES, ...(platform === 'win32' ? [] : [ON_OTHER_SYSTEMS])].find(([pattern]) => pattern.test(address)) ?? []
   const folder = path.resolve(address)
   if (cause === undefined) return folder
-  const before = existsSync(folder) ? `. A folder of this very name exists in ${process.cwd()}: to go on with it, put ./ in front` : ''
+  const before = existsSync(folder) ? `. A folder with exactly this name exists in ${process.cwd()}: to use it, put ./ in front` : ''
   throw new EnvError('EINVAL', `${shown(withoutSecrets(address))} ${cause}${before}`)
 }
 

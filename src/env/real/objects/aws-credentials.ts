@@ -75,11 +75,11 @@ export async function readCredentials(variables: Variables, o: CredentialOptions
       'EACCES',
       `no credentials for S3: AWS_ACCESS_KEY_ID is not set, and ${source} ${exists ? 'has no keys' : 'does not exist'}. ` +
         'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE. ' +
-        'For the role of an instance, give the profile credential_source = Ec2InstanceMetadata',
+        'To use the instance role, give the profile credential_source = Ec2InstanceMetadata',
     )
   const asksInstance = role.provider === 'fromInstanceMetadata' || (isRole && namesInstance(profile))
   if (asksInstance && variable(variables, 'AWS_EC2_METADATA_DISABLED')?.toLowerCase() === 'true')
-    throw new EnvError('EACCES', `${source} asks for the role of the instance, and AWS_EC2_METADATA_DISABLED forbids that`)
+    throw new EnvError('EACCES', `${source} asks for the instance role, but AWS_EC2_METADATA_DISABLED forbids that`)
   return fetchRole(role, { region: (await readSettings(variables)).region, load: o.loadProviders ?? loadProviders })
 }
 
@@ -92,8 +92,8 @@ function roleOfMachine(variables: Variables, profile: Profile): Role | undefined
   if (variable(variables, 'AWS_WEB_IDENTITY_TOKEN_FILE') !== undefined)
     return { provider: 'fromTokenFile', source: 'the role of AWS_WEB_IDENTITY_TOKEN_FILE' }
   if (variable(variables, 'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI', 'AWS_CONTAINER_CREDENTIALS_FULL_URI') !== undefined)
-    return { provider: 'fromHttp', source: 'the role of the container' }
-  return namesInstance(profile) ? { provider: 'fromInstanceMetadata', source: 'the role of the instance' } : undefined
+    return { provider: 'fromHttp', source: 'the container role' }
+  return namesInstance(profile) ? { provider: 'fromInstanceMetadata', source: 'the instance role' } : undefined
 }
 
 function namesInstance({ keys }: Profile): boolean {
@@ -147,7 +147,7 @@ function credentialsOf(source: string, { id, secret, token }: Record<'id' | 'sec
 async function runProcess(command: string, source: string, signal: AbortSignal | undefined): Promise<AwsCredentials> {
   // The errors of `exec` and `JSON.parse` quote the command and its output, which may hold secrets. So neither is kept as a cause.
   const { stdout } = await promisify(exec)(command, { timeout: FETCH_TIMEOUT_MS, encoding: 'buffer', signal }).catch(({ code, killed }) => {
-    const outcome = killed ? `did not end within ${FETCH_TIMEOUT_MS / 1000} s` : `ended with ${code}`
+    const outcome = killed ? `did not finish within ${FETCH_TIMEOUT_MS / 1000} s` : `exited with ${code}`
     throw new EnvError('EACCES', `${source} ${outcome}. Run it in a terminal to see why`)
   })
   let printed: Record<string, unknown>

@@ -138,7 +138,7 @@ class FolderStore implements ObjectStore {
       const bytes = await readRange(path.join(this.address, name), range).catch(unlessAbsent)
       if (bytes !== undefined || (await listedAs(this.address, name))?.isFile() !== true) return bytes
     }
-    throw new EnvError('EIO', 'the drive lists it, and cannot open it yet. Mount an NFS drive with lookupcache=positive')
+    throw new EnvError('EIO', 'the drive lists the file, but cannot open it yet. Mount an NFS drive with lookupcache=positive')
   }
 
   /** Creates the store durably, unless it exists. */
@@ -222,7 +222,8 @@ class FolderStore implements ObjectStore {
 
   #error(cause: unknown, doing: string): EnvError {
     const { code, message } = envError(cause, `cannot ${doing} in ${this.address}`)
-    if (code === 'ENOTDIR' || code === 'EEXIST') return new EnvError('ENXIO', `${message}. A file stands where a folder must be`, { cause })
+    if (code === 'ENOTDIR' || code === 'EEXIST')
+      return new EnvError('ENXIO', `${message}. Part of the path is a file, not a folder`, { cause })
     // ENOENT is kept for missing objects.
     return new EnvError(code === 'ENOENT' ? 'EIO' : code === 'EPERM' || code === 'EROFS' ? 'EACCES' : code, message, { cause })
   }

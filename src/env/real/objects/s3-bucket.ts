@@ -156,7 +156,7 @@ export class S3Bucket {
         })
       })
       outgoing.on('error', reject)
-      outgoing.on('timeout', () => outgoing.destroy(new EnvError('ETIMEDOUT', `it was silent for ${silenceMs / 1000} s`)))
+      outgoing.on('timeout', () => outgoing.destroy(new EnvError('ETIMEDOUT', `the server sent nothing for ${silenceMs / 1000} s`)))
       sendBody(outgoing, body, silenceMs)
     })
   }
@@ -201,7 +201,7 @@ function failureOf(error: unknown): Refusal {
   if (UNTRUSTED.test(code))
     return {
       code: 'EACCES',
-      reason: `its certificate is not trusted (${message}). AWS_CA_BUNDLE names other authorities`,
+      reason: `its certificate is not trusted (${message}). Set AWS_CA_BUNDLE to trust another CA`,
       isTransient: false,
     }
   if (/wrong version number|packet length too long/.test(message))

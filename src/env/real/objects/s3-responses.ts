@@ -60,7 +60,7 @@ const TRANSIENT: ReadonlySet<string | undefined> = new Set([
 /** Refusals that other credentials would not end, by the error's name and message. */
 const OTHER_CAUSES: readonly (readonly [pattern: RegExp, cause: string])[] = [
   [/^KMS|\bkms:|\bKMS key/, 'the KMS key of the bucket cannot be used. It must be enabled, and allow kms:GenerateDataKey and kms:Decrypt'],
-  [/object lock|ObjectLocked|WORM/i, 'Object Lock protects the object. Give the bucket no default retention'],
+  [/object lock|ObjectLocked|WORM/i, "Object Lock protects the object. Turn off the bucket's default retention"],
   [/^(AllAccessDisabled|AccountProblem|NotSignedUp):|cap exceeded/, 'the provider has blocked the account or the bucket'],
 ]
 
@@ -78,7 +78,7 @@ export function refusalOf(
     case 'InvalidObjectState':
       return lasting(
         'EACCES',
-        'the object is in cold storage, such as Glacier. Restore it there, and remove the rule of the bucket that moves objects to that class',
+        'the object is in cold storage, such as Glacier. Restore it there, and remove the lifecycle rule that moves objects to that class',
       )
     case 'InvalidAccessKeyId':
       return lasting('EACCES', `the server does not know the access key id from ${credentials}`)
@@ -94,10 +94,7 @@ export function refusalOf(
   const message = textOf(body.toString(), 'Message')
   const said = plainText(`HTTP ${status}${error === undefined ? '' : ` ${error}`}${message === undefined ? '' : `: ${message}`}`)
   if (isListing && error === 'NoSuchKey')
-    return lasting(
-      'ENXIO',
-      `the server takes ${bucket} for the name of an object. AWS_ENDPOINT_URL must name the server without the bucket`,
-    )
+    return lasting('ENXIO', `the server treats ${bucket} as an object name. AWS_ENDPOINT_URL must name the server without the bucket`)
   if (status === 507 || /Quota|StorageFull/.test(error ?? '') || /storage cap exceeded/i.test(message ?? ''))
     return lasting('ENOSPC', `the store is full (${said})`)
   if (TRANSIENT.has(error) || status === 408 || status === 429 || (status >= 500 && status !== 501))

@@ -47,14 +47,14 @@ export async function openS3(
 /** @returns a prefix that is empty or ends with '/' */
 function parseAddress(address: string): { readonly bucket: string; readonly prefix: string } {
   if (/^[^@]*:[^@]*:[^@]*@|\?/.test(address))
-    throw new EnvError('EINVAL', 'an address of S3 takes no credentials and no options. Use AWS_ACCESS_KEY_ID and the other AWS_ variables')
+    throw new EnvError('EINVAL', 'an S3 address cannot contain credentials or options. Use AWS_ACCESS_KEY_ID and the other AWS_ variables')
   const [scheme, empty, bucket = '', ...rest] = address.split('/')
   const parts = rest.filter(part => part !== '')
   const prefix = parts.map(part => `${part}/`).join('')
   const invalid = (why: string): EnvError => new EnvError('EINVAL', `${shown(address)} is not like s3://bucket/prefix: ${why}`)
   if (scheme?.toLowerCase() !== 's3:' || empty !== '') throw invalid('it must begin with s3://')
   if (bucket.includes(':')) throw invalid('the server belongs in AWS_ENDPOINT_URL')
-  if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket)) throw invalid('the name of a bucket has letters, digits, dots and hyphens')
+  if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket)) throw invalid('a bucket name may contain only letters, digits, dots and hyphens')
   // AWS reserves this suffix. Such buckets have other hosts, and do not list their objects in order.
   if (bucket.endsWith('--x-s3'))
     throw new EnvError('EINVAL', `${bucket} is a directory bucket, which Ottla does not support. Use a general purpose bucket`)

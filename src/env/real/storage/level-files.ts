@@ -38,12 +38,12 @@ export async function findDamage(location: string, o: { readonly inLog: boolean 
   const logs = names.filter(isLog)
   if (!names.includes('CURRENT')) return logs.length > 0 || names.some(isTable) ? 'CURRENT is missing' : undefined
   const [, manifestName = ''] = /^(MANIFEST-\d+)\n$/.exec((await read('CURRENT')).toString('latin1')) ?? []
-  if (!names.includes(manifestName)) return 'CURRENT names no manifest that is there'
+  if (!names.includes(manifestName)) return 'CURRENT does not point to an existing manifest'
   const edits = readLog(await read(manifestName))
   if (edits.damagedAt !== undefined) return `${manifestName} is damaged at byte ${edits.damagedAt}`
   const { logNumber, tables } = manifestOf(edits.records)
   if (logNumber > 0 && !logs.includes(fileName(logNumber, 'log')))
-    return `${fileName(logNumber, 'log')} is missing, or the end of ${manifestName}`
+    return `${fileName(logNumber, 'log')} is missing, or ${manifestName} is truncated`
   for (const [number, sizeBytes] of tables) {
     const name = fileName(number, 'ldb')
     const fault = names.includes(name) ? tableFault(await read(name), sizeBytes) : 'is missing'

@@ -17,8 +17,9 @@ const UNUSABLE: Readonly<Record<string, string>> = {
   ERR_SSL_CA_MD_TOO_WEAK:
     'the certificate, or one in its chain, is signed with SHA-1 or MD5, which can be forged. Have it signed again with SHA-256 (openssl x509 -req -sha256, keytool -sigalg SHA256withRSA)',
   ERR_SSL_EE_KEY_TOO_SMALL: `the key of the certificate is too short to be safe. ${LONGER_KEY}`,
-  ERR_SSL_CA_KEY_TOO_SMALL: `the key of the certificate's authority is too short to be safe. ${LONGER_KEY}`,
-  ERR_SSL_NO_CIPHER_MATCH: 'none of the cipher suites for a version of TLS is supported. Check the names in ssl.cipher.suites',
+  ERR_SSL_CA_KEY_TOO_SMALL: `the key of the certificate's CA is too short to be safe. ${LONGER_KEY}`,
+  ERR_SSL_NO_CIPHER_MATCH:
+    'none of the configured cipher suites is supported for one of the TLS versions. Check the names in ssl.cipher.suites',
 }
 
 /** @throws EnvError EINVAL if a certificate or key cannot be used */
@@ -86,12 +87,12 @@ const REASONS: Readonly<Record<string, string>> = {
   ERR_SSL_WRONG_VERSION_NUMBER: 'the other end does not use TLS here',
   ERR_SSL_PACKET_LENGTH_TOO_LONG: 'the other end does not use TLS here',
   ERR_SSL_HTTP_REQUEST: 'the client uses HTTP',
-  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: 'the client showed no certificate',
+  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: 'the client presented no certificate',
   ERR_SSL_NO_SHARED_CIPHER: 'the two ends have no cipher suite in common',
   ERR_SSL_UNSUPPORTED_PROTOCOL: 'the two ends have no version of TLS in common',
   ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: 'the two ends have no version of TLS in common',
-  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'it wants a certificate of this client',
-  ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: 'the other end does not trust the authority of the certificate',
+  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'it requires a client certificate',
+  ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "the other end does not trust the certificate's CA",
   ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: 'the other end does not accept the certificate',
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN: 'the other end does not accept the certificate',
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: 'the other end says that the certificate has expired',
@@ -105,10 +106,10 @@ const REASONS: Readonly<Record<string, string>> = {
   ERR_MISSING_PASSPHRASE: 'the key has a password, and none is given',
   ERR_OSSL_X509_KEY_VALUES_MISMATCH: 'the key does not belong to the certificate',
   DEPTH_ZERO_SELF_SIGNED_CERT: 'its certificate is self-signed and not among the trusted ones',
-  SELF_SIGNED_CERT_IN_CHAIN: 'the authority of its certificate is not among the trusted ones',
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'the authority of its certificate is not among the trusted ones',
-  UNABLE_TO_GET_ISSUER_CERT: 'the authority of its certificate is not among the trusted ones',
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'the authority of its certificate is not among the trusted ones',
+  SELF_SIGNED_CERT_IN_CHAIN: 'its certificate is not signed by a trusted CA',
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'its certificate is not signed by a trusted CA',
+  UNABLE_TO_GET_ISSUER_CERT: 'its certificate is not signed by a trusted CA',
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'its certificate is not signed by a trusted CA',
   // Node has no name for OpenSSL's checks of strength.
   UNSPECIFIED: 'its certificate is not accepted, probably because it is signed with SHA-1 or its key is too short',
   CERT_HAS_EXPIRED: 'its certificate has expired',

@@ -27,7 +27,7 @@ export function clientCredentials({ url, clientId, clientSecret, scope }: Client
   let kept: { readonly token: Promise<string>; untilMs: number } | undefined
   const fetchToken = async (): Promise<string> => {
     // The error of `fetch` about such a URL would quote it.
-    if (/^\w+:\/\/[^/]*@/.test(url)) throw new Error(`${withoutSecrets(url)} has a password: give it as the client's secret`)
+    if (/^\w+:\/\/[^/]*@/.test(url)) throw new Error(`${withoutSecrets(url)} contains a password: pass it as the client secret instead`)
     const response = await fetch(url, {
       method: 'POST',
       headers: {
@@ -40,7 +40,7 @@ export function clientCredentials({ url, clientId, clientSecret, scope }: Client
     const answer = (await response.json().catch(() => ({}))) as { access_token?: unknown; expires_in?: unknown; error?: unknown }
     if (!response.ok || typeof answer.access_token !== 'string')
       throw new Error(
-        `${withoutSecrets(url)} gave no token: status ${response.status}${typeof answer.error === 'string' ? `, ${answer.error}` : ''}`,
+        `${withoutSecrets(url)} returned no token: status ${response.status}${typeof answer.error === 'string' ? `, ${answer.error}` : ''}`,
       )
     if (kept !== undefined) kept.untilMs = Date.now() + Number(answer.expires_in ?? 0) * 1000 * USED_SHARE
     return answer.access_token

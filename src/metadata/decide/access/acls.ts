@@ -58,7 +58,7 @@ export function decideDeleteAcls(image: MetadataImage, { filters }: RequestOf<ty
         principal: principalFilter,
         host: hostFilter,
       }
-      if (hasUnknownCode(filter)) return refusedFilter(INVALID_REQUEST, 'The filter contains a code that is not known.')
+      if (hasUnknownCode(filter)) return refusedFilter(INVALID_REQUEST, 'The filter contains an unknown code.')
       const matching = [...image.acls.values()].filter(acl => matchesFilter(filter, acl))
       for (const acl of matching) deleted.add(acl)
       return { ...SUCCESS, matchingAcls: matching.map(acl => ({ ...SUCCESS, ...acl })) }

@@ -53,7 +53,7 @@ export function decideAlterClientQuotas(
     const entity = entityOf(entry.entity)
     const refusal =
       formatLevel(image) < QUOTA_LEVEL
-        ? apiError(UNSUPPORTED_VERSION, tooEarly('Quotas of clients need', QUOTA_LEVEL))
+        ? apiError(UNSUPPORTED_VERSION, tooEarly('Client quotas need', QUOTA_LEVEL))
         : duplicates.has(keyOfEntity(entity))
           ? apiError(INVALID_REQUEST, 'The request contains this entity more than once.')
           : refusalOf(entry)

@@ -60,7 +60,7 @@ async function setAside(env: Env, directory: string, cause: EnvError): Promise<v
   const { disk, logger } = env
   const copy = await readCopy(env, directory)
   if (copy === undefined || !isWhole(copy)) throw refusal(directory, { damage: cause.message, copy: 'missing or damaged too' })
-  if (!(await fitsVote(disk, directory, copy.entries))) throw refusal(directory, { damage: cause.message, copy: 'older than they are' })
+  if (!(await fitsVote(disk, directory, copy.entries))) throw refusal(directory, { damage: cause.message, copy: 'out of date' })
   const to = await setAsideDatabase(disk, directory, 'meta')
   logger.log('error', 'set aside damaged metadata', { cause: cause.message, to, advice: 'check the disk' })
 }
@@ -68,10 +68,10 @@ async function setAside(env: Env, directory: string, cause: EnvError): Promise<v
 function refusal(directory: string, { damage, copy }: { readonly damage: string; readonly copy: string }): EnvError {
   return new EnvError(
     'ECORRUPT',
-    `The metadata of this node are damaged (${damage}), and ${directory}/${COPY_FILE} is ${copy}. ` +
-      'The node does not start, and no record was touched. ' +
-      'If it is the only node: restore the directory from a copy, or go on with the metadata that are left (ottla quorum recover). ' +
-      'In a cluster: move it away, start with an empty one and let the node vote again (ottla quorum remove, then add).',
+    `This node's metadata is damaged (${damage}), and its copy ${directory}/${COPY_FILE} is ${copy}. The node cannot start. ` +
+      'No records were changed. ' +
+      'For a single node, restore the directory from a backup, or continue with the remaining metadata (ottla quorum recover). In a ' +
+      'cluster, move the directory away, start with an empty one, and add the node as a voter again (ottla quorum remove, then add).',
   )
 }
 

@@ -3,12 +3,12 @@ import { expect, test } from 'vitest'
 import { folderOf } from '../../../../src/env/real/objects/address.ts'
 
 test.each([
-  ['"s3://backups/shop"', 'Leave the quotes out'],
-  ["'/mnt/backup'", 'Leave the quotes out'],
+  ['"s3://backups/shop"', 'quotes as part of the value, so remove them'],
+  ["'/mnt/backup'", 'quotes as part of the value, so remove them'],
   ['~/backups', 'only a shell expands'],
-  ['$HOME/backups', 'has a variable'],
-  ['%BACKUP%\\shop', 'has a variable'],
-  [`/mnt/$\{NAME}/shop`, 'has a variable'],
+  ['$HOME/backups', 'contains a variable'],
+  ['%BACKUP%\\shop', 'contains a variable'],
+  [`/mnt/$\{NAME}/shop`, 'contains a variable'],
   ['nas:/export/shop', 'names another machine'],
   ['me@10.0.0.12:backups', 'names another machine'],
   ['10.0.0.12:9000/bucket', 'names another machine'],
@@ -23,8 +23,8 @@ test.each([
   ['--json', 'looks like an option'],
   ['/mnt/backup\r', 'control character'],
   ['"s3://id:hid/den@bucket"', /^(?!.*hid).*quote/],
-  ['D:\\backup', 'a path of Windows'],
-  ['\\\\nas\\share', 'a path of Windows'],
+  ['D:\\backup', 'a Windows path'],
+  ['\\\\nas\\share', 'a Windows path'],
 ])('%j does not become a folder on Linux', (address, cause) => {
   expect(() => folderOf(address, 'linux')).toThrow(cause)
 })

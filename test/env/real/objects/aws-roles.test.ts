@@ -63,5 +63,5 @@ test('a profile assumes its role with the keys of another one', async () => {
 
 test('a role that is refused is named', async () => {
   await playAws(url => ({ AWS_CONTAINER_CREDENTIALS_FULL_URI: `${url}/away` }))
-  await expect(readCredentials(process.env)).rejects.toThrow('the role of the container gave no credentials')
+  await expect(readCredentials(process.env)).rejects.toThrow('the container role gave no credentials')
 })

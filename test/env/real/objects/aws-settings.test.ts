@@ -89,7 +89,7 @@ test.each([
   [{ AWS_ACCESS_KEY_ID: 'id' }, '', 'the secret access key is missing in the variables'],
   [{}, '[default]\nregion = auto', 'has no keys'],
   [{}, '[default]\ncredential_process = echo hidden', /^(?!.*hidden).*did not print JSON/],
-  [{}, '[default]\ncredential_process = exit 3', 'ended with 3'],
+  [{}, '[default]\ncredential_process = exit 3', 'exited with 3'],
 ])('missing credentials are explained: %j, %j', async (variables, config, cause) => {
   await expect(readCredentials({ ...(await userWith({ config })), ...variables })).rejects.toThrow(cause)
 })
@@ -112,8 +112,8 @@ const notInstalled = (): never => {
 test.each([
   [{}, '[default]\nrole_arn = arn', /the role of the profile 'default' needs the package @aws-sdk\/credential-providers, which is not/],
   [{ AWS_WEB_IDENTITY_TOKEN_FILE: 'token' }, '', 'the role of AWS_WEB_IDENTITY_TOKEN_FILE needs the package'],
-  [{ AWS_CONTAINER_CREDENTIALS_RELATIVE_URI: '/role' }, '', 'the role of the container needs the package'],
-  [{}, '[default]\ncredential_source = Ec2InstanceMetadata', 'the role of the instance needs the package'],
+  [{ AWS_CONTAINER_CREDENTIALS_RELATIVE_URI: '/role' }, '', 'the container role needs the package'],
+  [{}, '[default]\ncredential_source = Ec2InstanceMetadata', 'the instance role needs the package'],
   [{ AWS_EC2_METADATA_DISABLED: 'true' }, '[default]\ncredential_source = Ec2InstanceMetadata', 'AWS_EC2_METADATA_DISABLED forbids'],
   [{}, '[default]\nregion = auto', 'no credentials for S3'],
 ])('the package of AWS is loaded only for a role that is named: %j, %j', async (variables, config, cause) => {

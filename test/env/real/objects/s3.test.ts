@@ -203,11 +203,11 @@ test('a page with only the files of others does not end a listing', async () => 
 })
 
 test.each([
-  ['s3://', 'the name of a bucket'],
+  ['s3://', 'a bucket name may contain only'],
   ['s3://localhost:9000/bucket', 'AWS_ENDPOINT_URL'],
   ['s3://shop--usw2-az1--x-s3/backup', 'Use a general purpose bucket'],
   ['s3://bucket/a/../b', '".."'],
-  ['s3://id:hid/den@bucket', /^(?!.*hid).*takes no credentials/],
+  ['s3://id:hid/den@bucket', /^(?!.*hid).*cannot contain credentials/],
 ])('the address %s is refused', async (address, cause) => {
   await expect(openS3(address, { variables: {} })).rejects.toThrow(cause)
 })

@@ -117,7 +117,7 @@ describe('lost metadata', () => {
       await machine.write('t')
       machine.kill()
       machine.damageMeta()
-      await expect(machine.start()).rejects.toThrow(/metadata of this node are damaged.*meta\.copy is missing.*no record was touched/)
+      await expect(machine.start()).rejects.toThrow(/metadata is damaged.*meta\.copy is missing.*No records were changed/)
       await machine.start()
       await machine.expectWhole('t')
     }))
@@ -171,7 +171,7 @@ describe('the way back to an older release', () => {
       await machine.write('down')
       machine.kill()
       machine.damageMeta()
-      await expect(machine.start()).rejects.toThrow(/meta\.copy is older than they are/)
+      await expect(machine.start()).rejects.toThrow(/meta\.copy is out of date/)
     }))
 
   test('is not assumed if meta has lost every write since the upgrade', () =>
