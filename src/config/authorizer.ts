@@ -10,7 +10,7 @@ const OLDER = ['kafka.security.authorizer.AclAuthorizer', 'kafka.security.auth.S
 
 export function whyNoAuthorizer(name: string): string | undefined {
   if (['', STANDARD, ...OLDER].includes(name)) return undefined
-  return `Only ${STANDARD} is available. Classes of Java cannot be loaded, and without the rules of this one, clients could do what it forbids`
+  return `Only ${STANDARD} is available. Ottla cannot load Java classes, and ignoring this authorizer would let clients do what it forbids`
 }
 
 /** Without an authorizer, super.users has no effect and may be anything. @throws ConfigError */

@@ -83,7 +83,7 @@ export function checkCluster(config: Config): void {
   const voters = quorumVoters(config)
   const ids = voters.map(voter => voter.nodeId)
   const servers = config['controller.quorum.bootstrap.servers']
-  if (new Set(config['process.roles']).size < config['process.roles'].length) refuse('process.roles', 'names a role twice')
+  if (new Set(config['process.roles']).size < config['process.roles'].length) refuse('process.roles', 'lists a role twice')
   if (hasRole(config, 'controller')) {
     if (ids.length > 0 && !ids.includes(nodeId))
       refuse(
@@ -99,7 +99,7 @@ export function checkCluster(config: Config): void {
     if (ids.length === 0 && servers.length === 0)
       refuse(
         'controller.quorum.voters',
-        'is empty: a node without the controller role needs their addresses, here or in controller.quorum.bootstrap.servers',
+        "is empty: a node without the controller role needs the controllers' addresses, here or in controller.quorum.bootstrap.servers",
       )
   }
   if (config['cluster.secret'] !== null && config['cluster.secret.file'] !== null)

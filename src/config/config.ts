@@ -140,7 +140,7 @@ export function brokerConfig(config: Config, layers: Omit<ConfigLayers, 'topic'>
 export function topicConfig(config: Config, layers: ConfigLayers): TopicConfig {
   const value = <K extends TopicKey>(key: K): ValueAt<K> => topicValue(config, layers, key)
   const segmentBytes = value('segment.bytes')
-  assert(segmentBytes !== null, 'segment.bytes is never without a value')
+  assert(segmentBytes !== null, 'segment.bytes must have a value')
   const tiering = value('remote.storage.enable') ? tieringOf(config, layers) : undefined
   // A topic with tiered storage is never compacted, even if that becomes the default of the brokers.
   const cleanupPolicy = value('cleanup.policy').filter(policy => tiering === undefined || policy !== 'compact')

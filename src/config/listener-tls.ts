@@ -37,7 +37,7 @@ export async function listenerTls(
     if (clientCertificate !== 'none' && keys.ca === undefined)
       throw new ConfigError(
         'ssl.truststore.location',
-        `Listener ${name} asks clients for certificates, but no authority is trusted: set ssl.truststore.location`,
+        `Listener ${name} asks clients for certificates, but no CA is trusted: set ssl.truststore.location`,
       )
     return { ...keys, clientCertificate }
   } catch (error) {

@@ -43,7 +43,7 @@ export function clientListeners(config: Config, hostName = 'localhost'): Listene
   const bound = parseEndpoints('listeners', config.listeners)
   for (const { name, host } of parseEndpoints('advertised.listeners', config['advertised.listeners'] ?? [])) {
     if (!bound.some(each => each.name === name))
-      throw new ConfigError('advertised.listeners', `advertised.listeners names ${name}, which listeners does not have`)
+      throw new ConfigError('advertised.listeners', `advertised.listeners contains ${name}, which is not in listeners`)
     if (isWildcard(host))
       throw new ConfigError('advertised.listeners', `advertised.listeners: ${host || 'an empty host'} is not an address clients can reach`)
   }
@@ -52,10 +52,10 @@ export function clientListeners(config: Config, hostName = 'localhost'): Listene
     if (client.length === 0 || !config.properties.has('listeners')) return []
     throw new ConfigError(
       'listeners',
-      `listeners contains ${client.map(({ name }) => name)}, but a node with process.roles=controller serves no clients: name it in controller.listener.names too, or leave listeners out`,
+      `listeners contains ${client.map(({ name }) => name)}, but a node with process.roles=controller serves no clients: add it to controller.listener.names, or leave listeners out`,
     )
   }
-  if (client.length === 0) throw new ConfigError('listeners', 'listeners must contain one that is not in controller.listener.names')
+  if (client.length === 0) throw new ConfigError('listeners', 'listeners must contain a listener that is not in controller.listener.names')
   const interBroker = config['inter.broker.listener.name']
   if (interBroker !== null && !client.some(({ name }) => name === interBroker.toUpperCase()))
     throw new ConfigError(

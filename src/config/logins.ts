@@ -95,7 +95,7 @@ function tokenRules(config: Config, listener: string): LoginSettings['tokens'] {
   if (jaas === undefined || listenerValue(config, 'sasl.server.callback.handler.class', place) !== null)
     throw new ConfigError(
       'sasl.oauthbearer.jwks.endpoint.url',
-      `Listener ${listener} has the mechanism OAUTHBEARER, but no keys to check tokens with: set sasl.oauthbearer.jwks.endpoint.url. For tests, an OAuthBearerLoginModule in sasl.jaas.config lets unsecured tokens in`,
+      `Listener ${listener} has the mechanism OAUTHBEARER, but no keys to check tokens with: set sasl.oauthbearer.jwks.endpoint.url. For tests, an OAuthBearerLoginModule in sasl.jaas.config accepts unsecured tokens`,
     )
   const option = (name: string) => jaas.options.get(`unsecuredValidator${name}`)?.trim() || undefined
   return {

@@ -5,25 +5,25 @@ import { CONFIG_KEYS, TOPIC_KEYS } from './keys.ts'
 
 /** Patterns of Kafka keys, and the reason why they have no effect. */
 const WITHOUT_EFFECT: readonly (readonly [RegExp, string])[] = [
-  [/^(num\.(network|io|recovery|replica)\.|background\.threads)/, 'there are no thread pools here'],
+  [/^(num\.(network|io|recovery|replica)\.|background\.threads)/, 'Ottla has no such thread pools'],
   [/^socket\.(send|receive)\.buffer\.bytes$/, 'the operating system sizes its socket buffers'],
-  [/^(transaction|transactional)\./, 'nothing here depends on it'],
-  [/^share\./, 'nothing here depends on it'],
-  [/^(group\.(consumer|share|streams|coordinator)|offsets)\./, 'nothing here depends on it'],
+  [/^(transaction|transactional)\./, 'Ottla does not use it'],
+  [/^share\./, 'Ottla does not use it'],
+  [/^(group\.(consumer|share|streams|coordinator)|offsets)\./, 'Ottla does not use it'],
   [/^log\.cleaner\./, 'one log is compacted at a time, with buffers of a fixed size'],
-  [/^(replica|controlled\.shutdown|leader\.imbalance|controller\.quorum)\./, 'nothing here depends on it'],
+  [/^(replica|controlled\.shutdown|leader\.imbalance|controller\.quorum)\./, 'Ottla does not use it'],
   [/^initial\.broker\.registration\./, 'a starting broker waits for its controllers as long as it takes'],
   [/^(sasl\.mechanism|security)\.(inter\.broker|controller)\.protocol$/, 'nodes talk to each other on a listener of their own'],
   [/^sasl\.kerberos\./, 'the mechanism GSSAPI is not supported'],
-  [/^sasl\./, 'this node logs in nowhere'],
-  [/^(ssl|security|principal)\./, 'nothing here depends on it'],
+  [/^sasl\./, 'nodes do not use SASL to connect to each other'],
+  [/^(ssl|security|principal)\./, 'Ottla does not use it'],
   [/^(remote\.log|log\.remote|rsm\.config|rlmm\.config)\./, 'tiered storage uses the archive here (--archive), and needs no plugin'],
   [/^(metric|metrics|auto\.include\.jmx|telemetry)\./, 'metrics are served in another way'],
 ]
 
 /** Keys that must not be ignored, because users rely on their effect. */
 export const REFUSED: ReadonlyMap<string, string> = new Map([
-  ['zookeeper.connect', 'there is no ZooKeeper mode; nodes are their own quorum (controller.quorum.voters)'],
+  ['zookeeper.connect', 'there is no ZooKeeper mode; the nodes form their own quorum (controller.quorum.voters)'],
 ])
 
 /** The reason why a broker key of Kafka has no effect here. Undefined for any other key. */

@@ -97,7 +97,7 @@ export function parseValue(key: string, definition: KeyDefinition, text: string)
   const wrong = (definition.check as ((value: unknown) => string | undefined) | undefined)?.(value)
   if (wrong !== undefined) refuse(wrong)
   if (definition.fixed && formatValue(definition.type, value) !== formatValue(definition.type, definition.default)) {
-    refuse(`It cannot be changed here: only ${formatValue(definition.type, definition.default) || 'the empty value'} is accepted`)
+    refuse(`It cannot be changed in Ottla: only ${formatValue(definition.type, definition.default) || 'the empty value'} is accepted`)
   }
   return value
 }

@@ -47,7 +47,7 @@ export function isMajorityReached(voters: readonly VoterReport[]): boolean {
   return 2 * voters.filter(({ isReached }) => isReached).length > voters.length
 }
 
-/** The words by which a node that waits for a controller says that it reaches a majority. */
+/** The words by which a node that waits for a controller says that it reaches a majority. Other releases match on them. */
 export const MAJORITY_RUNS = 'a majority of them runs, but has not elected one'
 export const MAJORITY_RUNS_ADVICE =
   'An election waits for the disks of the voters, and for the network between them. Check both, and read the logs of the voters.'

@@ -54,11 +54,11 @@ describe('server.properties', () => {
       { name: 'PLAINTEXT', host: '', port: 9092, securityProtocol: 'PLAINTEXT', advertisedHost: 'localhost', advertisedPort: 9092 },
     ])
     expect(warnings).toEqual([
-      'num.network.threads has no effect: there are no thread pools here',
-      'num.io.threads has no effect: there are no thread pools here',
+      'num.network.threads has no effect: Ottla has no such thread pools',
+      'num.io.threads has no effect: Ottla has no such thread pools',
       'socket.send.buffer.bytes has no effect: the operating system sizes its socket buffers',
       'socket.receive.buffer.bytes has no effect: the operating system sizes its socket buffers',
-      'num.recovery.threads.per.data.dir has no effect: there are no thread pools here',
+      'num.recovery.threads.per.data.dir has no effect: Ottla has no such thread pools',
     ])
   })
 
@@ -73,9 +73,12 @@ describe('server.properties', () => {
   test.each([
     [{ 'authorizer.class.name': 'x' }, 'Only org.apache.kafka.metadata.authorizer.StandardAuthorizer is available'],
     [{ 'zookeeper.connect': 'localhost:2181' }, 'zookeeper.connect is not supported'],
-    [{ 'process.roles': 'broker' }, 'controller.quorum.voters is empty: a node without the controller role needs their addresses'],
+    [
+      { 'process.roles': 'broker' },
+      "controller.quorum.voters is empty: a node without the controller role needs the controllers' addresses",
+    ],
     [{ 'process.roles': 'broker', 'controller.quorum.voters': '1@a:1' }, 'contains node 1, but its process.roles has no controller'],
-    [{ 'process.roles': 'broker,broker' }, 'process.roles names a role twice'],
+    [{ 'process.roles': 'broker,broker' }, 'process.roles lists a role twice'],
     [{ 'controller.quorum.voters': '2@a:1' }, 'has no node 1, but process.roles makes this node a controller'],
     [{ 'controller.quorum.voters': '1@a:1,1@b:1' }, 'Node 1 is listed twice'],
     [{ 'controller.quorum.voters': '1@a:1,2@a:1' }, 'Two nodes have the address of 2@a:1'],
@@ -219,9 +222,9 @@ describe('listeners', () => {
     [{ listeners: 'localhost:9092' }, 'expected NAME://host:port'],
     [
       { listeners: 'CONTROLLER://:1', 'controller.listener.names': 'CONTROLLER' },
-      'must contain one that is not in controller.listener.names',
+      'must contain a listener that is not in controller.listener.names',
     ],
-    [{ 'advertised.listeners': 'OTHER://a:1' }, 'advertised.listeners names OTHER, which listeners does not have'],
+    [{ 'advertised.listeners': 'OTHER://a:1' }, 'advertised.listeners contains OTHER, which is not in listeners'],
     [{ 'advertised.listeners': 'PLAINTEXT://0.0.0.0:1' }, 'is not an address clients can reach'],
     [{ 'inter.broker.listener.name': 'X' }, "which is not among the broker's listeners"],
     [{ 'listener.security.protocol.map': 'PLAINTEXT' }, 'expected NAME:PROTOCOL, not PLAINTEXT'],

@@ -172,7 +172,7 @@ describe('values', () => {
     ['log.dirs', '/a,/b', 'A node has one data directory'],
     ['log.cleanup.policy', 'compact,archive', 'String must be one of: delete, compact'],
     ['log.cleaner.min.cleanable.ratio', '1.1', 'Value must be no more than 1'],
-    ['inter.broker.protocol.version', '3.0', 'It cannot be changed here: only 4.4 is accepted'],
+    ['inter.broker.protocol.version', '3.0', 'It cannot be changed in Ottla: only 4.4 is accepted'],
   ] as const)('%s=%s is refused: %s', (key, text, message) => {
     expect(() => parseBrokerValue(key, text)).toThrow(ConfigError)
     expect(() => parseBrokerValue(key, text)).toThrow(message)

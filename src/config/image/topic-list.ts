@@ -16,7 +16,7 @@ export function topicsToCreate(text: string): { readonly topics: readonly Listed
     if (entry === '') continue
     const match = /^([A-Za-z0-9._-]+)(?::(\d+))?(?::(\d+))?(?::(?:cleanup\.policy=)?(compact|delete))?$/.exec(entry)
     if (match === null) {
-      refused.push(`KAFKA_CREATE_TOPICS contains ${entry}: expected NAME:PARTITIONS:REPLICAS, and perhaps :compact`)
+      refused.push(`KAFKA_CREATE_TOPICS contains ${entry}: expected NAME:PARTITIONS:REPLICAS, optionally followed by :compact`)
       continue
     }
     const [, name, partitions, replicas, policy] = match

@@ -69,7 +69,7 @@ export function kafkaVariables(
     if (placeHolder !== undefined)
       throw new ConfigError(
         key,
-        `${name} contains ${placeHolder}, which nothing has replaced: write the value itself, or let compose or a shell replace it`,
+        `${name} contains ${placeHolder}, which was not expanded: write the value itself, or let compose or a shell expand it`,
       )
     const fixed = fixedValue(key)
     if (fixed !== undefined && fixed !== value) remarks.push(`${name} has no effect: ${key} is always ${fixed || 'empty'}`)
@@ -101,7 +101,7 @@ function givenKeys(env: Readonly<Record<string, string | undefined>>, readText: 
   const set = (key: string, { name, value }: Given) => {
     const weaker = given.get(key)
     if (weaker !== undefined && hasCfg(weaker.name) !== hasCfg(name) && weaker.value !== value)
-      remarks.push(`${weaker.name} has no effect: it disagrees with ${name}, which counts here. Remove one of them`)
+      remarks.push(`${weaker.name} has no effect: it conflicts with ${name}, which takes precedence. Remove one of them`)
     given.set(key, { name, value })
   }
   const rank = (name: string) => (hasCfg(name) === isBitnami ? 2 : 0) + (name.endsWith('_FILE') ? 0 : 1)
@@ -169,7 +169,7 @@ function aboutMissingBrokers(config: Readonly<Record<string, string>>, others: R
   const key = ['offsets.topic.replication.factor', 'default.replication.factor'].find(each => Number(config[each]) > 1)
   if (isMember || key === undefined || config['process.roles'] === 'broker') return
   remarks.push(
-    `${key} is ${config[key]}, but this broker is alone. Brokers form one cluster if each has the same KAFKA_CONTROLLER_QUORUM_VOTERS=1@HOST1:9093,2@HOST2:9093,… and an id of its own`,
+    `${key} is ${config[key]}, but this is the only broker. Brokers form one cluster if each has the same KAFKA_CONTROLLER_QUORUM_VOTERS=1@HOST1:9093,2@HOST2:9093,… and an id of its own`,
   )
 }
 
@@ -189,7 +189,7 @@ function withSecret(
   if (needsSecret && !all['ssl.keystore.location'] && !all['ssl.keystore.key'])
     throw new ConfigError(
       'cluster.secret',
-      '--tls needs a secret that only the nodes know, because the key of their authority follows from it: give each node the same OTTLA_CLUSTER_SECRET',
+      '--tls needs a secret that only the nodes know, because their CA key is derived from it: give each node the same OTTLA_CLUSTER_SECRET',
     )
   const common =
     all['cluster.id'] ??
@@ -199,7 +199,7 @@ function withSecret(
       .join()
   config['cluster.secret'] = hashOf('sha256', Buffer.from(`cluster of ${common}`)).toString('base64url')
   remarks.push(
-    "every node that knows the cluster's id can join it, as with a PLAINTEXT listener of Kafka's controllers. To prevent this, give each node the same OTTLA_CLUSTER_SECRET",
+    "every node that knows the cluster's id can join it, as with a PLAINTEXT controller listener in Kafka. To prevent this, give each node the same OTTLA_CLUSTER_SECRET",
   )
 }
 
@@ -214,7 +214,7 @@ function aboutIgnored(given: ReadonlyMap<string, Given>): string[] {
     const reason = key.startsWith('zookeeper.')
       ? 'Ottla needs no ZooKeeper'
       : (whyWithoutEffect(key) ??
-        (near === undefined ? 'no setting of a broker has that name' : `${key} is not a known key; did you mean ${near}?`))
+        (near === undefined ? 'no broker setting has that name' : `${key} is not a known key; did you mean ${near}?`))
     byReason.set(reason, [...(byReason.get(reason) ?? []), name])
   }
   return [...byReason].map(([reason, names]) => `${names.sort().join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect: ${reason}`)

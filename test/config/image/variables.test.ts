@@ -158,7 +158,7 @@ describe('nodes of one cluster', () => {
 
   test('without addresses of each other, get advice on how to form a cluster', () => {
     const { remarks } = read({ KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181', KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '2' })
-    expect(remarks.join('\n')).toMatch(/is 2, but this broker is alone.*KAFKA_CONTROLLER_QUORUM_VOTERS/)
+    expect(remarks.join('\n')).toMatch(/is 2, but this is the only broker.*KAFKA_CONTROLLER_QUORUM_VOTERS/)
   })
 })
 
@@ -191,9 +191,9 @@ describe('remarks', () => {
     expect(remarks).toEqual([
       'KAFKA_INTER_BROKER_PROTOCOL_VERSION has no effect: inter.broker.protocol.version is always 4.4',
       'KAFKA_ZOOKEEPER_CONNECT, KAFKA_ZOOKEEPER_CONNECTION_TIMEOUT_MS have no effect: Ottla needs no ZooKeeper',
-      'KAFKA_NUM_NETWORK_THREADS has no effect: there are no thread pools here',
+      'KAFKA_NUM_NETWORK_THREADS has no effect: Ottla has no such thread pools',
       'KAFKA_LOG_RETENTON_MS has no effect: log.retenton.ms is not a known key; did you mean log.retention.ms?',
-      'KAFKA_SCHEMA_REGISTRY_URL has no effect: no setting of a broker has that name',
+      'KAFKA_SCHEMA_REGISTRY_URL has no effect: no broker setting has that name',
     ])
   })
 
@@ -214,6 +214,6 @@ test.each([
 ])('beside %o, the prefix of that image wins, and the other variable is named', (others, count, loser) => {
   const { config, remarks } = read({ ...others, KAFKA_NUM_PARTITIONS: '1', KAFKA_CFG_NUM_PARTITIONS: '3' })
   expect(config['num.partitions']).toBe(count)
-  expect(remarks).toEqual([expect.stringContaining(`${loser} has no effect: it disagrees with KAFKA_`)])
+  expect(remarks).toEqual([expect.stringContaining(`${loser} has no effect: it conflicts with KAFKA_`)])
   expect(read({ ...others, KAFKA_NUM_PARTITIONS: '1', KAFKA_CFG_NUM_PARTITIONS: '1' }).remarks).toEqual([])
 })
