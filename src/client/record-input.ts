@@ -20,7 +20,7 @@ import { OF_RESULTS } from './input.ts'
 /** A record to write. */
 export interface ProducerRecord {
   readonly topic: string
-  /** Partition number from 0 on. Default: chosen by the hash of the key, or at random if there is no key. */
+  /** Partition number, 0 or more. Default: chosen by the hash of the key, or at random if there is no key. */
   readonly partition?: number | undefined
   /** Determines the partition, and the record that this one replaces in a compacted topic. Text is stored as UTF-8. */
   readonly key?: string | Uint8Array | null | undefined
@@ -42,7 +42,7 @@ export interface ProducerRecord {
 const RECORD = objectOf<ProducerRecord>(
   {
     topic: name,
-    partition: optional(matching('a whole number from 0 on', isPartition)),
+    partition: optional(matching('a whole number of 0 or more', isPartition)),
     key: nullable(value => bytesOf(value) ?? new Mistake(value, BYTES)),
     value: value => (value === null ? null : (bytesOf(value) ?? new Mistake(value, BYTES))),
     headers: optional(headersOf),

@@ -117,7 +117,7 @@ function conversationOf(sasl: Custom, { host, port }: Address): Conversation {
       if (interruption !== undefined) throw interruption
       if (isLoginRefusal(error)) throw error
       const reason = error instanceof Error ? error.message : String(error)
-      const message = `the login at ${formatAddress({ host, port })} by ${sasl.mechanism} failed: ${reason}`
+      const message = `the login at ${formatAddress({ host, port })} with ${sasl.mechanism} failed: ${reason}`
       throw new KafkaError(SASL_AUTHENTICATION_FAILED, message, { cause: error })
     }
   }
@@ -145,7 +145,7 @@ async function credentialsOf(sasl: Exclude<SaslOptions, Custom>): Promise<Client
   try {
     const given = await sasl.token()
     const read = BEARER(given, [])
-    if (read instanceof Mistake) throw new TypeError(`sasl.token must give ${read.expected}`)
+    if (read instanceof Mistake) throw new TypeError(`sasl.token must return ${read.expected}`)
     const { value, extensions } = typeof given === 'string' ? { value: given } : given
     return { mechanism: 'OAUTHBEARER', token: value, extensions }
   } catch (thrown) {
@@ -174,13 +174,13 @@ async function exchange(address: Address, { mechanism, converse, ask, timeoutMs 
   const name = formatAddress(address)
   const { errorCode, mechanisms } = await ask(SaslHandshake, { mechanism }, { timeoutMs })
   if (errorCode === UNSUPPORTED_SASL_MECHANISM)
-    throw new KafkaError(errorCode, `${name} does not have the SASL mechanism ${mechanism}, but ${mechanisms.join(', ')}`)
-  if (errorCode !== NONE) throw new KafkaError(errorCode, `${name} has no logins: leave out sasl`)
+    throw new KafkaError(errorCode, `${name} does not support the SASL mechanism ${mechanism}; it supports ${mechanisms.join(', ')}`)
+  if (errorCode !== NONE) throw new KafkaError(errorCode, `${name} does not use SASL: remove the option sasl`)
   let lifetimeMs = 0
   await converse(async message => {
     const answer = await ask(SaslAuthenticate, { authBytes: Buffer.from(message) }, { timeoutMs })
     if (answer.errorCode !== NONE)
-      throw new KafkaError(answer.errorCode, `${name} refused the login by ${mechanism}: ${answer.errorMessage ?? 'no reason given'}`)
+      throw new KafkaError(answer.errorCode, `${name} refused the login with ${mechanism}: ${answer.errorMessage ?? 'no reason given'}`)
     lifetimeMs = answer.sessionLifetimeMs
     return Buffer.from(answer.authBytes)
   })

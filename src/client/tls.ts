@@ -12,7 +12,7 @@ const pem: Shape<string> = value => {
   const whole = value instanceof Uint8Array || Buffer.isBuffer(value) ? Buffer.from(value).toString('latin1') : value
   if (typeof whole !== 'string') return new Mistake(value, 'PEM text')
   // The text may be a private key, so it must not appear in the error.
-  return whole.includes('-----BEGIN ') ? whole : new Mistake('a text without it', 'PEM text (-----BEGIN …), not the name of a file')
+  return whole.includes('-----BEGIN ') ? whole : new Mistake('text without a PEM header', 'PEM text (-----BEGIN …), not the name of a file')
 }
 const pems: Shape<string> = (value, unknown) => {
   if (!Array.isArray(value)) return pem(value, unknown)

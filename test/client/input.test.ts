@@ -24,11 +24,17 @@ const failureOf = async (call: () => unknown): Promise<string> => {
 
 describe('an error names the wrong field of a call', () => {
   test.each<[() => unknown, string]>([
-    [() => consumer.commit(at({ offset: -1 })), 'RangeError: consumer.commit: offsets[0].offset must be a whole number from 0 on, not -1'],
-    [() => consumer.commit(at({ offset: 2n })), 'TypeError: consumer.commit: offsets[0].offset must be a whole number from 0 on, not 2n'],
+    [
+      () => consumer.commit(at({ offset: -1 })),
+      'RangeError: consumer.commit: offsets[0].offset must be a whole number of 0 or more, not -1',
+    ],
+    [
+      () => consumer.commit(at({ offset: 2n })),
+      'TypeError: consumer.commit: offsets[0].offset must be a whole number of 0 or more, not 2n',
+    ],
     [
       () => consumer.commitAsync(at({ offset: Number.NaN })),
-      'TypeError: consumer.commitAsync: offsets[0].offset must be a whole number from 0 on, not NaN',
+      'TypeError: consumer.commitAsync: offsets[0].offset must be a whole number of 0 or more, not NaN',
     ],
     [
       () => consumer.commit({ topic: 't' }),
@@ -46,7 +52,7 @@ describe('an error names the wrong field of a call', () => {
     ],
     [
       () => consumer.assign(at({ position: { offset: -1 } })),
-      'RangeError: consumer.assign: assignments[0].position.offset must be a whole number from 0 on, not -1',
+      'RangeError: consumer.assign: assignments[0].position.offset must be a whole number of 0 or more, not -1',
     ],
     [
       () => consumer.subscribe('orders'),
@@ -79,7 +85,7 @@ describe('an error names the wrong field of a call', () => {
     ],
     [
       () => admin.alterGroupOffsets('g', at({ offset: -1 })),
-      'RangeError: admin.alterGroupOffsets: offsets[0].offset must be a whole number from 0 on, not -1',
+      'RangeError: admin.alterGroupOffsets: offsets[0].offset must be a whole number of 0 or more, not -1',
     ],
     [
       () => admin.describeLogDirs('first'),
@@ -110,14 +116,14 @@ describe('an error names the wrong field of a call', () => {
       'RangeError: kafka.producer: maxInFlightRequests must be a whole number from 1 to 5, not 6',
     ],
     [() => kafka.consumer({ groupId: '' }), "RangeError: kafka.consumer: groupId must be a name that is not empty, not ''"],
-    [() => kafka.consumer('billing'), "TypeError: kafka.consumer: it takes an object, not 'billing'"],
+    [() => kafka.consumer('billing'), "TypeError: kafka.consumer: expected an object, not 'billing'"],
     [
       () => new Kafka(env, { brokers: ['a:1'] } as never),
       "TypeError: new Kafka: bootstrapServers must be 'host:port,host:port' or a list of 'host:port', not undefined. There is no option brokers. Use bootstrapServers.",
     ],
     [
       () => new Kafka(env, undefined as never),
-      "TypeError: new Kafka: it takes settings such as { bootstrapServers: 'localhost:9092' }, not undefined",
+      "TypeError: new Kafka: expected settings such as { bootstrapServers: 'localhost:9092' }, not undefined",
     ],
   ])('%s', async (call, message) => {
     expect(await failureOf(call)).toBe(message)

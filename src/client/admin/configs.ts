@@ -170,7 +170,7 @@ function groupByNode<T extends { readonly type: ConfigResource['type']; readonly
   const groups = new Map<number, T[]>()
   for (const resource of resources) {
     const nodeId = resource.type === 'broker' && resource.name !== '' ? Number(resource.name) : ANY_NODE
-    if (!Number.isInteger(nodeId)) throw new KafkaError(INVALID_REQUEST, `a broker is named by its id, not '${resource.name}'`)
+    if (!Number.isInteger(nodeId)) throw new KafkaError(INVALID_REQUEST, `expected a broker id, not '${resource.name}'`)
     const group = groups.get(nodeId)
     if (group === undefined) groups.set(nodeId, [resource])
     else group.push(resource)

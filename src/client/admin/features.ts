@@ -54,7 +54,7 @@ async function askToUpgradeFeatures(
   { validateOnly, timeoutMs }: { readonly validateOnly: boolean; readonly timeoutMs: number },
 ): Promise<void> {
   if ((connection.versionOf(UpdateFeatures) ?? 0) < FIRST_VERSION_WITH_VALIDATION)
-    throw new KafkaError(UNSUPPORTED_VERSION, 'the broker does not upgrade features on request')
+    throw new KafkaError(UNSUPPORTED_VERSION, 'the broker does not support feature updates')
   const featureUpdates = Object.entries(levels).map(([feature, maxVersionLevel]) => ({
     feature,
     maxVersionLevel,

@@ -68,7 +68,10 @@ async function askToReassign(
   )
   return reassignments.map(({ topic, partition }) => {
     const name = `${topic}-${partition}`
-    const { errorCode, errorMessage } = found.get(name) ?? { errorCode: INVALID_REQUEST, errorMessage: 'the broker did not respond for it' }
+    const { errorCode, errorMessage } = found.get(name) ?? {
+      errorCode: INVALID_REQUEST,
+      errorMessage: "the broker's response does not include it",
+    }
     return { topic, partition, error: errorCode === NONE ? undefined : refusal(errorCode, name, errorMessage).about({ topic, partition }) }
   })
 }

@@ -50,7 +50,8 @@ export class Consumer {
   subscribe(topics: readonly string[] | RegExp, listener: RebalanceListener = {}): void {
     const given = this.#checks.read('subscribe', { topics, listener })
     const group = this.#group()
-    if (!group.isSubscribed && this.assignment.length > 0) throw new Error('partitions are assigned by hand: assign([]) before subscribe')
+    if (!group.isSubscribed && this.assignment.length > 0)
+      throw new Error('partitions are assigned manually: call assign([]) before subscribe()')
     if (Array.isArray(given.topics) && given.topics.length === 0)
       throw new RangeError('subscribe to at least one topic; unsubscribe() ends a subscription')
     group.subscribe(given.topics, given.listener)
@@ -81,7 +82,9 @@ export class Consumer {
    */
   get offsetsForTransaction(): OffsetToCommit[] {
     if (this.#group().options.autoCommit)
-      throw new Error('offsets of a transaction need a consumer with autoCommit: false. It would commit them before')
+      throw new Error(
+        'committing offsets in a transaction requires a consumer with autoCommit: false, or they would be committed before the transaction',
+      )
     return this.#reader.positionsSoFar()
   }
 
@@ -130,7 +133,7 @@ export class Consumer {
   assign(assignments: readonly Assignment[]): void {
     const given = this.#checks.read('assign', { assignments })
     this.#reader.checkOpen()
-    if (this.#reader.group?.isSubscribed) throw new Error('the group assigns the partitions: unsubscribe() before assign')
+    if (this.#reader.group?.isSubscribed) throw new Error('the group assigns the partitions: call unsubscribe() before assign()')
     for (const { position } of given.assignments) this.#checkPosition(position)
     this.#reader.assign(given.assignments)
   }
@@ -296,7 +299,7 @@ export class Consumer {
   #group(): Group {
     const { group } = this.#reader
     this.#reader.checkOpen()
-    if (group === undefined) throw new Error('this consumer belongs to no group: give kafka.consumer({ groupId })')
+    if (group === undefined) throw new Error('this consumer belongs to no group: create it with kafka.consumer({ groupId })')
     return group
   }
 

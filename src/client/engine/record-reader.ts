@@ -208,7 +208,7 @@ export class RecordReader {
       await woken(reading, maxWaitMs)
       return []
     }
-    if (reading.isPolling) throw new Error('a poll is under way: a consumer serves one caller at a time')
+    if (reading.isPolling) throw new Error('a poll is already in progress: a consumer allows only one at a time')
     this.setPolling(true)
     try {
       const deadline = new Deadline(this.cluster.env.clock, maxWaitMs)
@@ -262,7 +262,10 @@ export class RecordReader {
   /** Serves a run until it is over. The next poll then begins with the records that it took and did not process. */
   async serve(run: Running): Promise<void> {
     const reading = this.#reading
-    if (reading.running !== undefined) throw new Error('a run is under way: a consumer has one at a time; see concurrency')
+    if (reading.running !== undefined)
+      throw new Error(
+        'run() is already in progress: a consumer allows only one at a time; use its option concurrency for parallel processing',
+      )
     reading.running = run
     try {
       await this.cluster.occupancy.duringWork(() => run.done())

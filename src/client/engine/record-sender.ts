@@ -232,7 +232,7 @@ export class RecordSender {
     const flushed = this.flush()
     this.#closed = true
     const timer = this.#cluster.env.clock.setTimer(timeoutMs, () => {
-      const message = `the producer was closed and the record not acknowledged within ${timeoutMs} ms; it may have been written`
+      const message = `the producer was closed and the record was not acknowledged within ${timeoutMs} ms; it may have been written`
       this.#step({ type: 'abandon', failure: { code: REQUEST_TIMED_OUT, message, recordErrors: [] } })
     })
     const deadline = new Deadline(this.#cluster.env.clock, timeoutMs)

@@ -169,5 +169,5 @@ export class Producer {
 }
 
 function outsideTransaction(): Error {
-  return new Error('a producer with a transactionalId writes within producer.transaction(async tx => { await tx.send(…) })')
+  return new Error('a producer with a transactionalId must send inside producer.transaction(async tx => { await tx.send(…) })')
 }

@@ -58,8 +58,8 @@ export const producerSettings = optionsOf(PRODUCER_SETTINGS, {
   instead: {
     createPartitioner: 'Use partitioner.',
     transactionTimeout: 'Use transactionTimeoutMs.',
-    retry: 'Requests are retried until deliveryTimeoutMs is over.',
-    retries: 'Requests are retried until deliveryTimeoutMs is over.',
+    retry: 'Requests are retried until deliveryTimeoutMs expires.',
+    retries: 'Requests are retried until deliveryTimeoutMs expires.',
     autocreateTopics: 'Use allowAutoTopicCreation.',
     metadataMaxAge: 'Metadata is kept up to date without it.',
   },

@@ -105,7 +105,7 @@ async function giveUp<R>(processing: Processing<R>, record: ConsumedRecord, thro
   } catch (refused) {
     if (!(refused instanceof KafkaError)) throw refused
     const { topic, partition, offset } = record
-    const message = `${topic}-${partition} at offset ${offset} failed (${String(error.message).slice(0, SHORT_TEXT)}) and was not put aside: ${refused.message}`
+    const message = `${topic}-${partition} at offset ${offset} failed (${String(error.message).slice(0, SHORT_TEXT)}) and could not be written to the dead letter topic: ${refused.message}`
     throw new KafkaError(refused.code, message, { cause: error }).about(refused)
   }
 }

@@ -69,7 +69,10 @@ export class ShareConsumer {
   async run<R = SharedRecord>(options: ShareRunOptions<R>): Promise<void> {
     const given = this.#checks.read('run', { options })
     this.#checkOpen()
-    if (this.#running !== undefined) throw new Error('a run is under way: a consumer has one at a time; see concurrency')
+    if (this.#running !== undefined)
+      throw new Error(
+        'run() is already in progress: a consumer allows only one at a time; use its option concurrency for parallel processing',
+      )
     if (this.#topics.length === 0) throw new Error('subscribe to a topic before run')
     const { groupId, openProducer } = this.#options
     const run = new ShareRun(this.#cluster, given.options as CheckedShareRunOptions<R>, { groupId, openProducer, topics: this.#topics })

@@ -270,7 +270,7 @@ export class KafkaJSNoBrokerAvailableError extends KafkaJSError {
   override readonly name: string = 'KafkaJSNoBrokerAvailableError'
 
   constructor() {
-    super('No broker can be asked')
+    super('No broker is available')
   }
 }
 

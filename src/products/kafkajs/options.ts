@@ -1,7 +1,7 @@
 // Reads the options of programs.
 // Facts: kafkajs checks almost none. Its encoder turns text into numbers, and null or NaN into 0, so programs pass `process.env.X` and
 // `Number(process.env.X)` as they are, and most of them work. Flags count by their truth: null is false, and 'false' is true.
-// Here a number may be text. If the value is no number that can be used, the default counts, and a warning says so.
+// Here a number may be text. If the value is not a number that can be used, the default counts, and a warning says so.
 import { shown } from '../../util/quote.ts'
 import { KafkaJSNonRetriableError } from './errors.ts'
 import type { Logger, RetryOptions } from './types.ts'
@@ -37,7 +37,9 @@ export function readNumbers<Name extends string>(
     const number = hasFractions ? toNumber(given) : Math.ceil(toNumber(given))
     if (least === undefined ? number > 0 : number >= 0) read[name] = Math.min(Math.max(number, least ?? 0), most)
     else
-      logger.warn(`The default of ${name} is used, because ${shown(given)} is no number ${least === undefined ? 'above 0' : 'from 0 on'}`)
+      logger.warn(
+        `The default of ${name} is used, because ${shown(given)} is not a number ${least === undefined ? 'above 0' : 'of 0 or more'}`,
+      )
   }
   return read
 }

@@ -225,7 +225,7 @@ describe('a record that fails', () => {
         .run({ each, deadLetterTopic: 'not a name' })
         .catch(error => error)
       expect(error).toMatchObject({ codeName: 'INVALID_TOPIC_EXCEPTION', topic: 'not a name', cause: failure })
-      expect(error.message).toMatch(/^t-0 at offset 0 failed \(no apples\) and was not put aside: /)
+      expect(error.message).toMatch(/^t-0 at offset 0 failed \(no apples\) and could not be written to the dead letter topic: /)
       expect(await committed()).toEqual([0])
     })
   })

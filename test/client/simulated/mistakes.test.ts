@@ -24,7 +24,7 @@ test('an invalid record is refused alone, and the others of the same turn are wr
         { topic: 't', value: 'x', headers: new WeakMap() },
         'headers must be an object, a Map, or a list of { key, value }, not an object of WeakMap',
       ],
-      [{ topic: 't', value: 'x', partition: -1 }, 'partition must be a whole number from 0 on, not -1'],
+      [{ topic: 't', value: 'x', partition: -1 }, 'partition must be a whole number of 0 or more, not -1'],
       [{ topic: 't', value: 'x', timestamp: 'now' }, "timestamp must be a time in milliseconds since 1970, not 'now'"],
     ]
     const good = producer.send({ topic: 't', value: 'good' })
@@ -195,8 +195,8 @@ test('a partitioner without a valid result fails only its own record, at once', 
     const outcomes = await Promise.all([send(null), send('0'), send('1'), send('2')])
     expect(outcomes).toEqual([
       expect.objectContaining({ offset: 0 }),
-      'the partitioner must return a whole number from 0 on, or undefined, not 1.5',
-      'the partitioner must return a whole number from 0 on, or undefined, not an object of Promise',
+      'the partitioner must return a non-negative integer, or undefined, not 1.5',
+      'the partitioner must return a non-negative integer, or undefined, not an object of Promise',
       'the partitioner threw: no region',
     ])
     expect(await send(null)).toMatchObject({ offset: 1 })

@@ -93,7 +93,7 @@ describe('a client that logs in', () => {
       expect(answers).toEqual([''])
       const failing = { mechanism: 'PLAIN', authenticate: () => Promise.reject(new Error('no ticket')) }
       await using(scene, failing, async kafka => {
-        await expect(kafka.admin().listTopics()).rejects.toThrow('the login at broker:9092 by PLAIN failed: no ticket')
+        await expect(kafka.admin().listTopics()).rejects.toThrow('the login at broker:9092 with PLAIN failed: no ticket')
       })
     }, NODE))
 
@@ -144,7 +144,7 @@ describe('a refused login', () => {
           () => undefined,
           (error: Error) => error,
         )
-        expect(failure?.message).toContain('broker:9092 refused the login by PLAIN')
+        expect(failure?.message).toContain('broker:9092 refused the login with PLAIN')
         expect(failure?.message).not.toContain('guessed')
         expect(scene.world.now - startedAt).toBeLessThan(3000)
       })
@@ -155,13 +155,13 @@ describe('a refused login', () => {
     await withNode(
       scene =>
         using(scene, password('plain'), async kafka => {
-          await expect(kafka.admin().listTopics()).rejects.toThrow('does not have the SASL mechanism PLAIN, but SCRAM-SHA-256')
+          await expect(kafka.admin().listTopics()).rejects.toThrow('does not support the SASL mechanism PLAIN; it supports SCRAM-SHA-256')
         }),
       { ...NODE, 'sasl.enabled.mechanisms': 'SCRAM-SHA-256' },
     )
     await withNode(scene =>
       using(scene, password('plain'), async kafka => {
-        await expect(kafka.admin().listTopics()).rejects.toThrow('has no logins: leave out sasl')
+        await expect(kafka.admin().listTopics()).rejects.toThrow('does not use SASL: remove the option sasl')
       }),
     )
   })

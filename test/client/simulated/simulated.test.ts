@@ -153,7 +153,7 @@ describe('producing and consuming', () => {
       const consumer = kafka.consumer()
       consumer.assign([{ topic: 't', partition: 0, position: 'earliest' }])
       const first = consumer.poll({ maxWaitMs: 100 })
-      await expect(consumer.poll({ maxWaitMs: 100 })).rejects.toThrow(/one caller at a time/)
+      await expect(consumer.poll({ maxWaitMs: 100 })).rejects.toThrow(/a poll is already in progress/)
       expect(await first).toEqual([])
     })
   })

@@ -77,7 +77,7 @@ test('without an offset reset, poll reports where the log was truncated', async 
   for (const seed of SEEDS) {
     const isCut = await withCutLog({ seed, autoOffsetReset: 'none' }, async ({ reading, cutAt }) => {
       if (cutAt < 5) {
-        await expect(read(reading, 1)).rejects.toThrow(new RegExp(`t-0 was cut below offset 5, .* ends at offset ${cutAt}, `))
+        await expect(read(reading, 1)).rejects.toThrow(new RegExp(`t-0 was truncated below offset 5, .* diverges at offset ${cutAt}, `))
         reading.seek({ ...target, position: { offset: cutAt } })
       }
       expect(await read(reading, 5)).toEqual(AFTER)

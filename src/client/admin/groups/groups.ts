@@ -146,7 +146,8 @@ function describeGroup(cluster: Cluster, groupId: string, deadline: Deadline): P
   return coordinator.retrying(deadline, async () => {
     const answer = await coordinator.request(DescribeGroups, { groups: [groupId], includeAuthorizedOperations: false })
     const described = answer.groups[0]
-    if (described === undefined) throw new errors.KafkaError(errors.UNKNOWN_SERVER_ERROR, `group '${groupId}' was not described`)
+    if (described === undefined)
+      throw new errors.KafkaError(errors.UNKNOWN_SERVER_ERROR, `the response does not include group '${groupId}'`)
     const { errorCode, errorMessage, groupState, protocolType, protocolData, members } = described
     if (errorCode === errors.GROUP_ID_NOT_FOUND || (errorCode === errors.NONE && groupState === 'Dead')) {
       const found = await describeAssigned(coordinator)

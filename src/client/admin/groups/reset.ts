@@ -80,7 +80,7 @@ export async function planReset(admin: Admin, request: ResetRequest): Promise<Re
 
 /** @throws KafkaError UNKNOWN_MEMBER_ID or NON_EMPTY_GROUP if the group has members … */
 export async function executeReset(admin: Admin, { group, moves, obstacles }: ResetPlan): Promise<void> {
-  assert(obstacles.length === 0, `a plan with ${obstacles.length} obstacles is executed`)
+  assert(obstacles.length === 0, `a plan with ${obstacles.length} obstacles must not be executed`)
   const offsets = moves.map(({ topic, partition, to }) => ({ topic, partition, offset: to }))
   await admin.progress.alterOffsets(group, offsets)
 }

@@ -59,7 +59,10 @@ class OtherClusterError extends EnvError {
   readonly clusterId: string
 
   constructor(address: Address, ids: { readonly known: string; readonly found: string }) {
-    super('ECONNRESET', `${formatAddress(address)} belongs to cluster ${ids.found} now, and this client to cluster ${ids.known}`)
+    super(
+      'ECONNRESET',
+      `${formatAddress(address)} now belongs to cluster ${ids.found}, but this client was connected to cluster ${ids.known}`,
+    )
     this.clusterId = ids.found
   }
 }

@@ -196,7 +196,7 @@ function ask(state: MetadataState, now: number): MetadataEffect[] {
 
 function take(state: MetadataState, answer: MetadataAnswer, fraction: number, now: number): MetadataEffect[] {
   const asked = state.asking
-  assert(asked !== undefined, 'a metadata answer came without a request in flight')
+  assert(asked !== undefined, 'a metadata response arrived without a request in flight')
   state.asking = undefined
   state.failure = undefined
   state.clusterId = answer.clusterId

@@ -105,7 +105,7 @@ export function refuseStaleCalls({ options, reading }: GroupSession, targets: re
 
 /** The error for the offsets of a call whose partition was lost while it worked. */
 export function lostMeanwhile(groupId: string, { topic, partition }: TopicPartition): KafkaError {
-  const message = `group '${groupId}': this consumer lost ${topic}-${partition} while its records were processed; they come again`
+  const message = `group '${groupId}': this consumer lost ${topic}-${partition} while its records were being processed; they will be delivered again`
   return new KafkaError(errors.REBALANCE_IN_PROGRESS, message)
 }
 

@@ -180,7 +180,7 @@ export class GroupCoordinator {
       count: nodeId === this.#found.nodeId ? this.#found.count + 1 : 1,
     }
     if (found === undefined)
-      throw new KafkaError(COORDINATOR_NOT_AVAILABLE, `the broker named no coordinator for ${this.#kind} '${this.groupId}'`)
+      throw new KafkaError(COORDINATOR_NOT_AVAILABLE, `the broker returned no coordinator for ${this.#kind} '${this.groupId}'`)
     if (found.errorCode !== NONE)
       throw refusal(found.errorCode, `coordinator of ${this.#kind} '${this.groupId}'`, found.errorMessage || null)
     return { nodeId: found.nodeId, host: found.host, port: found.port }

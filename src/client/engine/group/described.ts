@@ -31,7 +31,7 @@ async function describe(coordinator: GroupCoordinator): Promise<ResponseOut<type
   const { groupId } = coordinator
   const answer = await coordinator.request(DescribeGroups, { groups: [groupId], includeAuthorizedOperations: false })
   const group = answer.groups[0]
-  if (group === undefined) throw new KafkaError(UNKNOWN_SERVER_ERROR, `group '${groupId}' was not described`)
+  if (group === undefined) throw new KafkaError(UNKNOWN_SERVER_ERROR, `the response does not include group '${groupId}'`)
   const isEmpty = group.errorCode === GROUP_ID_NOT_FOUND
   if (group.errorCode !== NONE && !isEmpty) throw refusal(group.errorCode, `members of group '${groupId}'`, group.errorMessage || null)
   return group

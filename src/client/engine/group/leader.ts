@@ -42,7 +42,10 @@ export class GroupLeader {
     const custom = this.#assignors.find(assignor => typeof assignor !== 'string' && assignor.name === protocolName)
     const assignor: Assignor | undefined = ASSIGNORS[protocolName as AssignorName]
     if (custom === undefined && assignor === undefined)
-      throw new errors.KafkaError(errors.INCONSISTENT_GROUP_PROTOCOL, `the group chose '${protocolName}', which is not offered here`)
+      throw new errors.KafkaError(
+        errors.INCONSISTENT_GROUP_PROTOCOL,
+        `the group chose the assignor '${protocolName}', which this consumer does not have`,
+      )
     const subscriptions = members.map(member => this.#subscriptionOf(protocolName, member))
     const topics = [...new Set(subscriptions.flatMap(subscription => [...subscription.topics]))]
     await this.#learn(topics)

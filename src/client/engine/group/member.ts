@@ -139,7 +139,7 @@ export class GroupMember {
   /** Joins the group, or joins it again with other topics. */
   subscribe(topics: readonly string[] | RegExp): void {
     const failed = this.#state.phase === 'failed'
-    if (failed) this.#step({ type: 'unwanted', reason: 'the consumer subscribes anew' })
+    if (failed) this.#step({ type: 'unwanted', reason: 'the consumer subscribed again' })
     // Not checked by `instanceof`, because a pattern may come from another realm, as in some test runners.
     const isPattern = !Array.isArray(topics)
     this.#pattern = isPattern ? (topics as RegExp) : undefined
@@ -371,7 +371,7 @@ export class GroupMember {
     } catch (error) {
       const { message } = asFailure(error)
       // Assigning again is always safe, while the current assignment may lack partitions.
-      if (!isOver()) this.#step({ type: 'wanted', reason: `the present assignment could not be read: ${message}` })
+      if (!isOver()) this.#step({ type: 'wanted', reason: `the current assignment could not be read: ${message}` })
     }
   }
 

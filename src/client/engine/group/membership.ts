@@ -203,7 +203,7 @@ function take(state: MembershipState, event: MembershipEvent, now: number, effec
       break
     case 'applied':
       state.phase = 'stable'
-      if (event.rejoin) state.rejoin ??= 'partitions were given up'
+      if (event.rejoin) state.rejoin ??= 'partitions were revoked'
       if (state.rejoin !== undefined) prepare(state, effects)
       break
     case 'beaten':
@@ -322,7 +322,7 @@ function takeRejection(state: MembershipState, { code, reason, error, byNewCoord
     // Joining at once could remove another process that rightly uses the instance id.
     state.memberId = ''
     state.outwaits = true
-    loseAll(state, 'a new coordinator knew another member by the group instance id', effects)
+    loseAll(state, 'the new coordinator has another member with this group instance id', effects)
     return
   }
   switch (code) {
@@ -337,7 +337,7 @@ function takeRejection(state: MembershipState, { code, reason, error, byNewCoord
       loseAll(state, 'the coordinator did not know the member', effects)
       return
     case errors.ILLEGAL_GENERATION:
-      loseAll(state, 'the generation was over', effects)
+      loseAll(state, 'the generation was out of date', effects)
       return
     default:
       state.failure = error ?? new errors.KafkaError(code)

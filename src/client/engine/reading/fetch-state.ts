@@ -232,7 +232,7 @@ function takeFromAnswer<R>(state: FetcherState, target: FetchPartition, maxRecor
     takeRecords(fetched, { maxRecords, maxBatchBytes: state.options.maxBatchBytes, make }, out)
   } catch (error) {
     if (!(error instanceof errors.ProtocolError)) throw error
-    const message = `${target.topic}-${target.partition} holds a damaged batch at offset ${fetched.nextOffset}: ${error.message}; seek past it to go on`
+    const message = `${target.topic}-${target.partition} holds a damaged batch at offset ${fetched.nextOffset}: ${error.message}; seek past it to continue`
     moveTo(state, target, { offset: fetched.nextOffset })
     target.failure = new errors.KafkaError(errors.CORRUPT_MESSAGE, message, { cause: error }).about(target)
     return
@@ -248,7 +248,7 @@ function takeFromAnswer<R>(state: FetcherState, target: FetchPartition, maxRecor
 export function resetPosition(state: FetcherState, target: FetchPartition): void {
   const autoOffsetReset = resetOf(state, target)
   if (autoOffsetReset === 'none') {
-    const message = `the group has committed no offset of ${nameOf(target)}; seek to one, or set autoOffsetReset to 'earliest' or 'latest'`
+    const message = `the group has committed no offset for ${nameOf(target)}; seek to an offset, or set autoOffsetReset to 'earliest' or 'latest'`
     target.failure = new errors.KafkaError(errors.OFFSET_OUT_OF_RANGE, message).about(target)
   } else moveTo(state, target, autoOffsetReset)
 }

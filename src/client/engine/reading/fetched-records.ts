@@ -70,7 +70,9 @@ export function openFetched(
     const size = batch.batchSize(records, end)
     if (size > records.length - end) break
     if (size < BATCH_HEADER_BYTES || batch.magic(records, end) !== BATCH_MAGIC) {
-      throw new ProtocolError(`no batch of format 2 in the answer for ${of.topic}-${of.partition} at offset ${nextFetchOffset}`)
+      throw new ProtocolError(
+        `the fetch response for ${of.topic}-${of.partition} at offset ${nextFetchOffset} has no batch in message format 2`,
+      )
     }
     nextFetchOffset = Math.max(nextFetchOffset, batch.lastOffset(records, end) + 1)
     lastEpoch = batch.leaderEpoch(records, end)

@@ -205,7 +205,7 @@ function compareTopic(state: FetcherState, target: FetchPartition, effects: Fetc
     moveTo(state, target, 'earliest')
     return
   }
-  const message = `topic '${target.topic}' was deleted and made again; seek to where to go on, or set autoOffsetReset to 'earliest' or 'latest'`
+  const message = `topic '${target.topic}' was deleted and recreated; seek to a new offset, or set autoOffsetReset to 'earliest' or 'latest'`
   failPartition(target, new errors.KafkaError(errors.OFFSET_OUT_OF_RANGE, message), effects)
 }
 
@@ -242,7 +242,7 @@ function begin(state: FetcherState, nodeId: number | undefined, entries: readonl
 
 function settle(state: FetcherState, requestId: number): readonly Entry[] {
   const request = state.inFlight.get(requestId)
-  assert(request !== undefined, `an answer to request ${requestId}, which is not in flight`)
+  assert(request !== undefined, `received a response to request ${requestId}, which is not in flight`)
   state.inFlight.delete(requestId)
   if (request.nodeId !== undefined) state.fetching.delete(request.nodeId)
   return request.entries
@@ -306,11 +306,9 @@ function takeEpochEnd(state: FetcherState, target: FetchPartition, { leaderEpoch
   } else {
     target.validatedEpoch = -1
     const message =
-      `the log of ${nameOf(target)} was cut below offset ${fetchOffset}, up to which it was read in leader epoch ${fetchEpoch}: ` +
-      (endOffset < 0
-        ? 'it knows nothing of that epoch; '
-        : `what it has in common with that ends at offset ${endOffset}, epoch ${leaderEpoch}; `) +
-      `seek to where to go on, or set autoOffsetReset to 'earliest' or 'latest'`
+      `the log of ${nameOf(target)} was truncated below offset ${fetchOffset}, the consumer's position in leader epoch ${fetchEpoch}: ` +
+      (endOffset < 0 ? 'the leader does not know that epoch; ' : `the log diverges at offset ${endOffset}, epoch ${leaderEpoch}; `) +
+      "seek to a new offset, or set autoOffsetReset to 'earliest' or 'latest'"
     failPartition(target, new errors.KafkaError(errors.OFFSET_OUT_OF_RANGE, message), effects)
   }
 }
@@ -325,7 +323,7 @@ function takeFetched(state: FetcherState, target: FetchPartition, answer: Partit
   if (answer.records === null || answer.records.length === 0) return
   try {
     const opened = openFetched(target, answer.records, answer.aborted)
-    if (opened === undefined) throw new errors.ProtocolError(`${answer.records.length} bytes hold no whole batch`)
+    if (opened === undefined) throw new errors.ProtocolError(`${answer.records.length} bytes contain no complete batch`)
     target.fetchOffset = opened.nextFetchOffset
     target.fetchEpoch = opened.lastEpoch
     target.held.push(opened.fetched)
@@ -346,8 +344,8 @@ function outOfRange(state: FetcherState, target: FetchPartition, now: number, ef
     retryLater(state, target, now)
   } else if (autoOffsetReset === 'none') {
     const message =
-      `offset ${target.fetchOffset} of ${nameOf(target)} lies outside the log: its records were deleted, or the log was cut; ` +
-      `seek to an offset that exists, or set autoOffsetReset to 'earliest' or 'latest'`
+      `offset ${target.fetchOffset} of ${nameOf(target)} is out of range: its records were deleted, or the log was truncated; ` +
+      "seek to an offset that exists, or set autoOffsetReset to 'earliest' or 'latest'"
     failPartition(target, new errors.KafkaError(errors.OFFSET_OUT_OF_RANGE, message), effects)
   } else moveTo(state, target, autoOffsetReset)
 }

@@ -170,7 +170,7 @@ function askPartitioner(partitioner: Partitioner, choice: PartitionChoice): numb
   try {
     const partition = partitioner(choice) ?? undefined
     if (partition === undefined || (Number.isInteger(partition) && partition >= 0)) return partition
-    return refused(`the partitioner must return a whole number from 0 on, or undefined, not ${shown(partition)}`)
+    return refused(`the partitioner must return a non-negative integer, or undefined, not ${shown(partition)}`)
   } catch (error) {
     return refused(`the partitioner threw: ${error instanceof Error ? error.message : shown(error)}`)
   }

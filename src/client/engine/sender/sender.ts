@@ -280,7 +280,7 @@ function leaveOldIds(state: SenderState, now: number): void {
   state.clusterId = state.metadata.clusterId
   if (isOtherCluster) {
     state.producerId = -1
-    takeBack(state, { reason: 'another cluster has replaced the known one', now }, () => true)
+    takeBack(state, { reason: 'the cluster was replaced by one with another cluster id', now }, () => true)
   }
   for (const queues of state.topics.values()) {
     for (const queue of queues) {
@@ -354,7 +354,7 @@ function judge(
     const cause = code === errors.KAFKA_STORAGE_ERROR && result?.errorMessage ? ` (${result.errorMessage})` : ''
     retryLater(state, queue, batch, `${errors.errorName(code)}${cause}`, now)
   } else {
-    const unnamed = `the answer does not name ${batch.topic}-${batch.partition}; the records may have been written`
+    const unnamed = `the response does not include ${batch.topic}-${batch.partition}; the records may have been written`
     const message = result === undefined ? unnamed : (result.errorMessage ?? errors.errorMessage(code))
     fail(state, queue, batch, { code, message, recordErrors: result?.recordErrors ?? [] }, effects)
   }
@@ -373,7 +373,7 @@ const JUDGED_BY_SEQUENCE: ReadonlySet<number> = new Set([
 const REFUSED_BEFORE_APPEND: ReadonlySet<number> = new Set([errors.NOT_ENOUGH_REPLICAS, errors.CORRUPT_MESSAGE, errors.UNKNOWN_TOPIC_ID])
 
 function retryLater(state: SenderState, queue: PartitionQueue, batch: Batch, reason: string, now: number): void {
-  assert(queue.batches.includes(batch), `a batch of ${batch.topic}-${batch.partition} is retried that is not queued`)
+  assert(queue.batches.includes(batch), `a batch of ${batch.topic}-${batch.partition} is being retried, but is not queued`)
   batch.lastError = reason
   batch.retryAtMs = now + backoffMs(state.options.backoff, batch.attempts, state.random.fraction())
 }
@@ -408,7 +408,7 @@ function expire(state: SenderState, now: number, effects: SenderEffect[]): void 
       const message =
         batch.attempts === 0
           ? `${waited}; never sent: ${whyUnsent(state, queue)}`
-          : `${waited}; try ${batch.attempts}: ${batch.lastError ?? 'no answer yet'}; it may have been written`
+          : `${waited}; attempt ${batch.attempts}: ${batch.lastError ?? 'no response yet'}; it may have been written`
       fail(state, queue, batch, { code: errors.REQUEST_TIMED_OUT, message, recordErrors: [] }, effects)
     }
   }
@@ -417,8 +417,8 @@ function expire(state: SenderState, now: number, effects: SenderEffect[]): void 
 
 function whyUnsent(state: SenderState, queue: PartitionQueue): string {
   if (leaderOf(state.metadata, queue.topic, queue.partition) === undefined) return 'the partition has no leader'
-  if (state.options.idempotent && queue.producerId < 0) return `no producer id yet (${state.identityError ?? 'no answer'})`
-  return 'the requests before it are still unanswered'
+  if (state.options.idempotent && queue.producerId < 0) return `no producer id yet (${state.identityError ?? 'no response'})`
+  return 'earlier requests are still in flight'
 }
 
 function failIdentity(state: SenderState, failure: Failure, retriable: boolean, now: number, effects: SenderEffect[]): void {

@@ -68,7 +68,7 @@ export class Transaction {
 
   #during<T>(begin: () => Promise<T>): Promise<T> {
     if (this.#isOver)
-      return Promise.reject(new Error('the transaction is over: await everything within the callback of producer.transaction()'))
+      return Promise.reject(new Error('the transaction has already ended: await everything within the callback of producer.transaction()'))
     const result = begin()
     this.#pending.add(result)
     const settled = () => void this.#pending.delete(result)

@@ -11,7 +11,7 @@ function shown(value: unknown): string {
 }
 
 export function checkName(name: string, value: unknown): void {
-  check(typeof value === 'string' && value !== '', name, value, 'a text that is not empty')
+  check(typeof value === 'string' && value !== '', name, value, 'a non-empty string')
 }
 
 export function checkList(name: string, value: unknown): asserts value is readonly unknown[] {

@@ -62,7 +62,7 @@ export function configCalls(brokers: Brokers): ConfigCalls {
             typeof entry?.name === 'string' && typeof entry.value === 'string',
             'entry of configEntries',
             entry,
-            'an object with the texts name and value',
+            'an object with the strings name and value',
           )
       }
       return brokers.change(async (controller, cluster) => {

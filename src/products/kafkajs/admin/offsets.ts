@@ -37,7 +37,7 @@ export function offsetCalls(brokers: Brokers): OffsetCalls {
     const { groups } = await describeGroups(brokers, [groupId])
     const { state } = groups[0]!
     if (state !== 'Empty' && state !== 'Dead')
-      throw new KafkaJSNonRetriableError(`The offsets of group "${groupId}" can be set while it has no members. Its state is ${state}`)
+      throw new KafkaJSNonRetriableError(`The offsets of group "${groupId}" can be set only while it has no members. Its state is ${state}`)
     await brokers.read(cluster => {
       const deadline = deadlineOf(cluster)
       return withNewTopic(cluster, () => new GroupCoordinator(cluster, groupId).setOffsets(offsets, deadline))

@@ -60,7 +60,7 @@ export function partitionCalls(brokers: Brokers): PartitionCalls {
       for (const { partitionAssignment } of topics) {
         checkList('partitionAssignment', partitionAssignment)
         for (const { partition, replicas } of partitionAssignment) {
-          check(isIndex(partition), 'partition', partition, 'a number from 0 on')
+          check(isIndex(partition), 'partition', partition, 'a number of 0 or more')
           check(Array.isArray(replicas) && replicas.every(isIndex), 'replicas', replicas, 'a list of node ids')
         }
       }
@@ -89,7 +89,7 @@ export function partitionCalls(brokers: Brokers): PartitionCalls {
       if (topics) {
         checkTopics('topics', topics)
         for (const { partitions } of topics)
-          check(Array.isArray(partitions) && partitions.every(isIndex), 'partitions', partitions, 'a list of numbers from 0 on')
+          check(Array.isArray(partitions) && partitions.every(isIndex), 'partitions', partitions, 'a list of numbers of 0 or more')
       }
       return brokers.change(async (controller, cluster) => {
         const wanted = topics ? topics.map(({ topic, partitions }) => ({ name: topic, partitionIndexes: partitions })) : null

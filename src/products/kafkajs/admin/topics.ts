@@ -100,7 +100,12 @@ function checkEntries(entries: unknown): void {
   checkList('configEntries', entries)
   for (const entry of entries) {
     const { name, value } = (entry ?? {}) as { name?: unknown; value?: unknown }
-    check(typeof name === 'string' && typeof value === 'string', 'entry of configEntries', entry, 'an object with the texts name and value')
+    check(
+      typeof name === 'string' && typeof value === 'string',
+      'entry of configEntries',
+      entry,
+      'an object with the strings name and value',
+    )
   }
 }
 

@@ -90,7 +90,7 @@ export class Link {
     this.#opening = undefined
     const ended = opening.done.catch(() => undefined)
     await within(this.#common.env.clock, CONNECT_END_MS, ended)
-    opening.cancel(new KafkaJSNonRetriableError('disconnect() was called before a broker had answered'))
+    opening.cancel(new KafkaJSNonRetriableError('disconnect() was called before a broker had responded'))
     const link = await ended
     link?.cluster.close()
   }

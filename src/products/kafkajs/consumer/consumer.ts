@@ -115,7 +115,7 @@ export function createConsumer(common: Common, config: ConsumerConfig, groups: R
     restarts.cancel()
     const ended = end()
     if (!ownCalls.isPresent) await ended
-    else ended.catch(error => logger.error(`The consumer could not stop in order: ${(error as Error).message}`, { groupId }))
+    else ended.catch(error => logger.error(`The consumer could not stop cleanly: ${(error as Error).message}`, { groupId }))
   }
 
   const restarts = new Restarts({ groupId, env, retry, events, logger, begin, end, disconnect })

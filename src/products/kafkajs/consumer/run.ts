@@ -186,7 +186,7 @@ export class Run {
     reports.close()
     // Brokers that all refuse connections are not waited for.
     this.#reader.cluster.beginClosing()
-    await this.#leave(looped).catch(error => this.#log('The group could not be left in order', error))
+    await this.#leave(looped).catch(error => this.#log('The consumer could not leave the group cleanly', error))
     return this.#crash
   }
 

@@ -250,7 +250,7 @@ describe('errors', () => {
     const bytes = encodeBatch({ records: [{ key: null, value: null, timestamp: 0 }], codec: 0 }).subarray(0, 40)
     const answer = { topic: 't', partition: 0, errorCode: 0, highWatermark: 1, records: bytes, aborted: null, diverging: undefined }
     expect(scene.step({ type: 'fetched', requestId: 1, errorCode: 0, partitions: [answer] })).toEqual(['available'])
-    expect(() => scene.take()).toThrow(/hold no whole batch/)
+    expect(() => scene.take()).toThrow(/contain no complete batch/)
   })
 
   test('poll throws for a topic that stays unknown', () => {
@@ -296,7 +296,7 @@ describe('a log that was cut', () => {
     scene.seek({ offset: 7, leaderEpoch: 3 })
     for (const requestId of [1, 2]) {
       expect(scene.validated(requestId, { leaderEpoch: 2, endOffset: 4 })).toEqual(['available'])
-      expect(() => scene.take()).toThrow(/t-0 was cut below offset 7, .* epoch 3: .* ends at offset 4, epoch 2; seek/)
+      expect(() => scene.take()).toThrow(/t-0 was truncated below offset 7, .* epoch 3: .* diverges at offset 4, epoch 2; seek/)
       expect(scene.tick()).toEqual([`validate #${requestId + 1} with 1 0:3@5`])
     }
     expect(scene.seek({ offset: 4 })).toEqual(['fetch #4 from 1 0:4@5'])

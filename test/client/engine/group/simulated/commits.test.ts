@@ -129,7 +129,7 @@ test('manually assigned partitions start at the committed offsets, and can be co
     const second = consumer()
     second.assign([{ ...target, position: 'committed' }])
     expect(await second.position(target)).toBe(6)
-    expect(() => second.subscribe(['t'])).toThrow(/assigned by hand/)
+    expect(() => second.subscribe(['t'])).toThrow(/assigned manually/)
   })
 })
 
@@ -147,7 +147,7 @@ test('poll reports a missing committed offset if there is no autoOffsetReset', a
   await withGroup(async ({ consumer }) => {
     const first = consumer({ autoOffsetReset: 'none' })
     first.subscribe(['t'])
-    await expect(poll(first, 1)).rejects.toThrow(/has committed no offset of t-0/)
+    await expect(poll(first, 1)).rejects.toThrow(/has committed no offset for t-0/)
   })
 })
 
