@@ -66,7 +66,7 @@ export async function set(texts: readonly string[], options: TargetOptions): Pro
 
 function targetOf({ topic, broker, brokers }: TargetOptions) {
   const given = [topic, broker, brokers].filter(option => option !== undefined)
-  if (given.length !== 1) throw new UsageError('say whose settings: give one of --topic, --broker or --brokers')
+  if (given.length !== 1) throw new UsageError('specify whose settings: give one of --topic, --broker or --brokers')
   if (topic !== undefined) return { type: 'topic', name: topic } as const
   return { type: 'broker', name: broker === undefined ? '' : String(whole('--broker', broker, 0)) } as const
 }
@@ -75,7 +75,7 @@ function targetOf({ topic, broker, brokers }: TargetOptions) {
 async function refuseAbsent(admin: Admin, { type, name }: ReturnType<typeof targetOf>): Promise<void> {
   if (type !== 'broker' || name === '') return
   const ids = (await admin.describeCluster()).brokers.map(({ nodeId }) => nodeId)
-  if (!ids.includes(Number(name))) throw new Error(`broker ${name} is not in service. These are: ${ids.join(', ')}`)
+  if (!ids.includes(Number(name))) throw new Error(`broker ${name} is not in service. Brokers in service: ${ids.join(', ')}`)
 }
 
 /** Refuses mistyped keys. Brokers store any key, since their plugins may have settings of their own. */

@@ -26,7 +26,7 @@ export function aboutLeaderless(topic: string, ends: readonly ReplicaEnd[]): str
   if (down.length > 0) lines.push(`Start ${down.length === 1 ? 'broker' : 'brokers'} ${down.join(', ')} first, if you can.`)
   if (ends.some(({ end }) => end !== 'down'))
     lines.push(
-      'To go on with a running replica, and give up any records that it lacks:',
+      'To continue with a running replica, and give up any records that it lacks:',
       `  ottla partition elect --unclean --topic ${topic}${only}`,
     )
   return `${lines.join('\n')}\n`

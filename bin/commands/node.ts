@@ -71,7 +71,7 @@ function outcomeText(action: Action, node: ControlNode): string {
     case 'kill':
       return `Killed node ${id}. Start it again: ottla node start ${id}`
     case 'stop':
-      return state === 'stopped' ? `Stopped node ${id}.` : `Node ${id} ended, but not in order (${state}): its log says why.`
+      return state === 'stopped' ? `Stopped node ${id}.` : `Node ${id} did not shut down cleanly (${state}): its log says why.`
     case 'pause':
       return `Paused node ${id}${pid}. Resume it: ottla node resume ${id}`
     case 'resume':
@@ -80,6 +80,6 @@ function outcomeText(action: Action, node: ControlNode): string {
       if (state === 'running') return `Node ${id} is ready at 127.0.0.1:${port}${pid}.`
       return !isUp(node)
         ? `Node ${id} did not start (${state}): its log says why.`
-        : `Node ${id} is running${pid}, but does not serve yet. Perhaps too few of the other nodes are up: ottla node list`
+        : `Node ${id} is running${pid}, but is not serving clients yet. Perhaps too few of the other nodes are up: ottla node list`
   }
 }

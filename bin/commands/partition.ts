@@ -14,7 +14,7 @@ export interface ElectOptions extends ClientOptions {
 
 export async function elect({ topic, all, partition, unclean, ...options }: ElectOptions): Promise<void> {
   if ((topic === undefined) === (all === undefined))
-    throw new UsageError('say for which partitions: give --topic NAME, with --partition N for one of them, or --all')
+    throw new UsageError('specify the partitions: give --topic NAME, with --partition N for one of them, or --all')
   if (topic === undefined && partition !== undefined) throw new UsageError('--partition needs a topic: give --topic NAME too')
   const type = unclean === true ? 'unclean' : 'preferred'
   const one = partition === undefined ? undefined : whole('--partition', partition, 0)
@@ -41,8 +41,9 @@ export async function elect({ topic, all, partition, unclean, ...options }: Elec
       const { topic: name, partition: number, elected, error } = result
       if (options.json) await printJson({ topic: name, partition: number, elected, leader, error: error?.codeName ?? null })
       else if (unclean && elected && leader < 0)
-        await print(`${nameOf(result)}: the elected broker does not serve. Run the command again.\n`)
-      else if (error === undefined) await print(`${nameOf(result)}: broker ${leader} ${elected ? 'was elected' : 'leads already'}.\n`)
+        await print(`${nameOf(result)}: the elected broker is not serving the partition. Run the command again.\n`)
+      else if (error === undefined)
+        await print(`${nameOf(result)}: broker ${leader} ${elected ? 'was elected' : 'is already the leader'}.\n`)
     }
     if (results.length === 0 && !options.json) await print(`Every partition already has ${unclean ? 'a' : 'its preferred'} leader.\n`)
     const failed = results.filter(({ error }) => error !== undefined)
@@ -55,14 +56,14 @@ async function untilServed(admin: Admin, elected: readonly Election[]): Promise<
   if (elected.length === 0) return
   await admin
     .listOffsets(elected.map(({ topic, partition }) => ({ topic, partition, spec: 'earliest' })))
-    .catch((error: Error) => warn(`a new leader does not serve yet, and may still change: ${error.message}`))
+    .catch((error: Error) => warn(`a new leader is not ready yet, and may still change: ${error.message}`))
 }
 
 function advice(type: 'preferred' | 'unclean', failed: readonly Election[], leaders: ReadonlyMap<string, number>): string {
   if (failed.every(result => !leaders.has(nameOf(result)))) return 'To list the partitions: ottla topic describe NAME'
-  if (type === 'unclean') return 'No broker with a replica of it is running: start one.'
+  if (type === 'unclean') return 'No broker with a replica of the partition is running: start one.'
   if (failed.every(result => (leaders.get(nameOf(result)) ?? -1) >= 0))
-    return 'They keep their current leaders, because the first replica is down, demoted or not in sync yet. To see the state: ottla cluster status'
+    return 'These partitions keep their current leaders, because the preferred replica is down, demoted or not in sync yet. To see the state: ottla cluster status'
   return 'No broker with an in-sync replica is running: start the brokers that have one. If none is left, --unclean elects the running replica with the best log; records that it does not have are lost.'
 }
 

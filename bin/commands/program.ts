@@ -74,7 +74,7 @@ function addNode(ottla: Command): void {
     .action(async (_, command) => (await import('./node.ts')).list(command))
   const actions = [
     ['kill', 'Kill nodes, as in a crash (SIGKILL).'],
-    ['stop', 'Stop nodes in order: other nodes take over their leaderships first.'],
+    ['stop', 'Stop nodes gracefully: other nodes take over their leaderships first.'],
     ['pause', 'Freeze nodes (SIGSTOP): their connections stay open, but they do not respond.'],
     ['resume', 'Resume paused nodes.'],
     ['start', 'Start nodes that were killed or stopped, or that failed.'],
@@ -85,9 +85,9 @@ function addNode(ottla: Command): void {
       .action(async (ids, _, command) => (await import('./node.ts')).act(action, ids, command))
   }
   client(node.command('drain <id>'))
-    .description('Move all replicas off a broker while it stays in service. Only shows the moves without --execute.')
+    .description('Move all replicas off a broker while it stays in service. Without --execute, this is a dry run.')
     .option('--execute', 'make the moves and wait until they are finished; after an interruption, the same command continues')
-    .option('--throttle <bytes>', 'limit per second that each broker sends or receives for these moves, such as 10MB')
+    .option('--throttle <bytes>', 'maximum bytes per second that each broker sends or receives for these moves, such as 10MB')
     .option('--no-wait', 'do not wait until the moves are finished')
     .action(async (id, options) => (await import('./move/drain.ts')).drain(id, options))
   client(node.command('remove <id>'))
@@ -121,7 +121,7 @@ function addTopic(ottla: Command): void {
     )
     .action(async (names, options) => (await import('./records/count.ts')).count(names, options))
   client(topic.command('delete-records <name[:0,1]...>'))
-    .description('Delete the oldest records of topics, or of some of their partitions. Only shows the changes without --execute.')
+    .description('Delete the oldest records of topics, or of some of their partitions. Without --execute, this is a dry run.')
     .requiredOption(
       '--before <position>',
       'first record to keep: an offset (1234), a time (7d for 7 days ago, 2026-01-31 in local time, 2026-01-31T12:00:00Z), -10 for the last ten, or end to delete all',
@@ -152,7 +152,7 @@ then the highest offset. It waits up to 10 s for them. Damaged bytes are kept in
     )
     .action(async options => (await import('./partition.ts')).elect(options))
   client(partition.command('reassign'))
-    .description('Move replicas to other brokers while partitions stay in service. Only shows the moves without --execute.')
+    .description('Move replicas to other brokers while partitions stay in service. Without --execute, this is a dry run.')
     .option('-t, --topic <name[:0,1]>', 'for this topic, or for some of its partitions; repeatable', collect, [])
     .option('--brokers <id,…>', 'distribute the replicas evenly over these brokers')
     .option('-r, --replication-factor <n>', 'new number of replicas of each partition (default: unchanged)')
@@ -160,7 +160,7 @@ then the highest offset. It waits up to 10 s for them. Damaged bytes are kept in
     .option('--execute', 'make the moves and wait until they are finished')
     .option(
       '--throttle <bytes>',
-      'limit per second that each broker sends or receives for these moves, such as 10MB; --verify removes the limit when all moves are finished',
+      'maximum bytes per second that each broker sends or receives for these moves, such as 10MB; --verify removes the limit when all moves are finished',
     )
     .option('--no-wait', 'do not wait until the moves are finished')
     .option('--verify', 'show the moves that are not finished')
@@ -173,13 +173,13 @@ function addTransaction(ottla: Command): void {
   client(transaction.command('list'))
     .description('List transactional ids.')
     .option('--state <name>', 'only ids in this state, such as Ongoing; repeatable', collect, [])
-    .option('--hanging', 'list transactions that nobody is going to end: they keep readers of committed records from reading on')
+    .option('--hanging', 'list hanging transactions, which block read_committed consumers')
     .action(async options => (await import('./transaction.ts')).list(options))
   client(transaction.command('describe <id>'))
     .description('Show the producer of a transactional id, and the partitions of its open transaction.')
     .action(async (id, options) => (await import('./transaction.ts')).describe(id, options))
   client(transaction.command('abort [id]'))
-    .description('Abort the open transaction of a transactional id, whose producer is fenced, or one that hangs in a partition.')
+    .description('Abort the open transaction of a transactional id and fence its producer, or abort a hanging transaction in a partition.')
     .option('-t, --topic <name:partition>', 'the partition in which a transaction hangs')
     .option('--start-offset <n>', 'the offset of its first record')
     .action(async (id, options) => (await import('./transaction.ts')).abort(id, options))

@@ -113,7 +113,8 @@ export async function alter(name: string, options: ClientOptions & { readonly pa
 
 /** Internal topics, with the data that is lost if they are deleted. Kafka's brokers delete them without asking. */
 const INTERNAL: Readonly<Record<string, string>> = {
-  __consumer_offsets: 'the positions of all consumer groups. Each group would start again at the end or the beginning of its topics',
+  __consumer_offsets:
+    'the committed offsets of all consumer groups. Each group would start again at the end or the beginning of its topics',
   __transaction_state: 'the state of all transactions. Open ones would never end',
   __share_group_state: 'the positions of all share groups',
 }

@@ -103,7 +103,7 @@ export async function abort(
   const { topic, startOffset } = options
   if ((transactionalId === undefined) === (topic === undefined))
     throw new UsageError(
-      'say which transaction: give a transactional id, or --topic NAME:PARTITION and --start-offset N for one that hangs',
+      'specify the transaction: give a transactional id, or --topic NAME:PARTITION and --start-offset N for one that hangs',
     )
   if (transactionalId === undefined) return abortHanging(topic!, startOffset, options)
   await withAdmin(options, async admin => {

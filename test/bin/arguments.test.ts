@@ -29,7 +29,7 @@ describe('numbers and settings', () => {
   test('a number that is out of range is refused with the allowed range', () => {
     expect(whole('-n', '5', 1)).toBe(5)
     expect(() => whole('--port', '70000', 0, 65_535)).toThrow("--port is '70000': expected a whole number from 0 to 65535")
-    expect(() => whole('-n', 'x', 1)).toThrow("-n is 'x': expected a whole number from 1 on")
+    expect(() => whole('-n', 'x', 1)).toThrow("-n is 'x': expected a whole number of 1 or more")
   })
 
   test('settings have the form key=value, and a value may contain any characters', () => {

@@ -196,7 +196,9 @@ describe('produce and consume', () => {
 })
 
 test('the topic with the offsets of all groups is deleted only with --internal', async () => {
-  expect(refused(await ottla(at('topic', 'delete', '__consumer_offsets')))).toMatch(/positions of all consumer groups.*\n.*add --internal/)
+  expect(refused(await ottla(at('topic', 'delete', '__consumer_offsets')))).toMatch(
+    /committed offsets of all consumer groups.*\n.*add --internal/,
+  )
   expect(await done(['topic', 'delete', '__consumer_offsets', '--internal', '--if-exists'])).toMatch(/__consumer_offsets/)
 })
 

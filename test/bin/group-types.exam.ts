@@ -64,7 +64,7 @@ test('a share group is described, moved and deleted', SLOW, async ({ kafka, topi
   expect(await done('kafka-consumer-groups --list')).toBe('')
   expect((await run('kafka-consumer-groups --describe --group workers')).err).toContain('is not a consumer group, but a share group')
 
-  expect((await run(`group delete-offsets workers -t ${topic}:0`)).err).toContain('forgets only whole topics')
+  expect((await run(`group delete-offsets workers -t ${topic}:0`)).err).toContain('deleted only for whole topics')
   await done(`group delete-offsets workers -t ${topic}`)
   expect(await json('group describe workers')).toMatchObject([{ protocolType: 'share', state: 'Empty', partitions: [] }])
   await done('group delete workers')

@@ -23,7 +23,9 @@ test('group lag says which records a group has lost', async () => {
   const [topic, group] = [await filled(1), newName('group')]
   await done(['consume', topic, '-g', group, '--from-beginning', '-n', '3'])
   await done(['topic', 'delete-records', topic, '--before', '7', '--execute'])
-  expect(await done(['group', 'lag', group])).toContain(`has lost records: ${topic}-0 stands at 3, but records before 7 were deleted.`)
+  expect(await done(['group', 'lag', group])).toContain(
+    `has lost records: its offset in ${topic}-0 is 3, but records before 7 were deleted.`,
+  )
 })
 
 describe('consume -g', () => {
@@ -185,7 +187,7 @@ describe('group', () => {
     const [topic, group] = [await filled(2), newName('group')]
     await done(['consume', topic, '-g', group, '--from-beginning', '-n', '20'])
     expect(await done(['group', 'delete-offsets', group, '--topic', `${topic}:1`])).toBe(`Deleted the offset 10 of ${topic}-1.\n`)
-    expect(refused(await ottla(at('group', 'delete-offsets', group, '--topic', `${topic}:1`)))).toMatch(/has no committed offsets of .*-1/)
+    expect(refused(await ottla(at('group', 'delete-offsets', group, '--topic', `${topic}:1`)))).toMatch(/has no committed offsets for .*-1/)
     expect(jsonLines(await done(['group', 'describe', group, '--json']))[0].partitions).toHaveLength(1)
     await done(['group', 'delete', group])
     expect(refused(await ottla(at('group', 'describe', group)))).toMatch(/GROUP_ID_NOT_FOUND[\s\S]*ottla group list/)

@@ -61,7 +61,7 @@ test('produce --encode and consume --decode use the schemas of the topic, from _
     expect(await run('produce payments --encode -k |', '42|{"cents":9007199254740993,"day":"2026-01-31"}\r\n\n')).toMatchObject({ code: 0 })
     expect(await run('produce payments --encode', '{"cents":"many"}\n')).toMatchObject({
       code: 1,
-      err: expect.stringContaining('line 1: The text does not fit schema 1: value.cents must be long.'),
+      err: expect.stringContaining('line 1: The text does not match schema 1: value.cents must be long.'),
     })
     await run('produce payments', 'plain\n\0\0\0\0\x07odd\n')
     const all = 'consume payments --from-beginning -e'

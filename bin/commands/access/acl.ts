@@ -44,7 +44,7 @@ export async function add(user: string, options: AclOptions): Promise<void> {
 export async function remove(user: string | undefined, options: AclOptions): Promise<void> {
   const resources = resourcesOf(options)
   const isNarrow = user !== undefined || resources.length > 0
-  if (!isNarrow && options.all !== true) throw new UsageError('say which: name a user or a resource, or give --all to remove every ACL')
+  if (!isNarrow && options.all !== true) throw new UsageError('specify a user or a resource, or give --all to remove every ACL')
   const operations = options.allow ?? options.deny
   const permission = operations === undefined ? {} : { permission: options.allow === undefined ? ('DENY' as const) : ('ALLOW' as const) }
   const filters = (resources.length === 0 ? [{}] : resources).flatMap((resource: AclFilter) =>
@@ -92,7 +92,7 @@ function aclsOf(principal: string, options: AclOptions): NewAcl[] {
   if ((allow === undefined) === (deny === undefined))
     throw new UsageError('give one of --allow and --deny, with operations such as read,write')
   const resources = resourcesOf(options)
-  if (resources.length === 0) throw new UsageError('say on what: --topic, --group, --transactional-id or --cluster')
+  if (resources.length === 0) throw new UsageError('specify a resource: --topic, --group, --transactional-id or --cluster')
   const permission = allow === undefined ? 'DENY' : 'ALLOW'
   return operationsIn((allow ?? deny)!).flatMap(operation =>
     resources.map(resource => {
@@ -100,7 +100,7 @@ function aclsOf(principal: string, options: AclOptions): NewAcl[] {
       if (operation === 'ALL' || known.includes(operation)) return { principal, permission, operation, ...resource, host }
       const names = known.map(name => name.toLowerCase().replaceAll('_', '-')).join(', ')
       throw new UsageError(
-        `there is no ${operation.toLowerCase()} on a ${resource.resourceType.toLowerCase()}. Operations there: all, ${names}`,
+        `${operation.toLowerCase()} is not an operation on a ${resource.resourceType.toLowerCase()}. Valid operations: all, ${names}`,
       )
     }),
   )
@@ -109,7 +109,7 @@ function aclsOf(principal: string, options: AclOptions): NewAcl[] {
 function operationsIn(text: string): Acl['operation'][] {
   return text.split(',').map(name => {
     const operation = operationNamed(name)
-    if (operation === undefined) throw new UsageError(`there is no operation ${name}. Some are: read, write, describe, create, delete, all`)
+    if (operation === undefined) throw new UsageError(`there is no operation ${name}. Examples: read, write, describe, create, delete, all`)
     return operation
   })
 }

@@ -46,7 +46,7 @@ export async function set(options: QuotaOptions): Promise<void> {
   const quotas = Object.fromEntries(
     NAMES.filter(name => options[name] !== undefined).map(name => [QUOTAS[name].key, amountOf(name, options[name]!)]),
   )
-  if (Object.keys(quotas).length === 0) throw new UsageError(`say how much: ${NAMES.map(name => `--${name}`).join(', ')}`)
+  if (Object.keys(quotas).length === 0) throw new UsageError(`specify a quota: ${NAMES.map(name => `--${name}`).join(', ')}`)
   await withAdmin(loginOf(options), async admin => {
     await admin.alterClientQuotas([{ ...target, quotas }])
     if (options.json) await printJson({ ...target, quotas })
@@ -81,8 +81,10 @@ function amountOf(name: keyof typeof QUOTAS, text: string): number {
 }
 
 function targetOf({ user, clientId, ip }: QuotaOptions): Target {
-  if (ip !== undefined && (user !== undefined || clientId !== undefined)) throw new UsageError('--ip stands alone')
-  if (ip === undefined && user === undefined && clientId === undefined) throw new UsageError('say whose: --user, --client-id or --ip')
+  if (ip !== undefined && (user !== undefined || clientId !== undefined))
+    throw new UsageError('--ip cannot be combined with --user or --client-id')
+  if (ip === undefined && user === undefined && clientId === undefined)
+    throw new UsageError('specify the clients: --user, --client-id or --ip')
   const each = (name: string) => (name === '*' ? null : name)
   return {
     ...(user === undefined ? {} : { user: each(user) }),

@@ -10,7 +10,7 @@ export async function list(options: ClientOptions): Promise<void> {
   await withAdmin(options, async admin => {
     const users = await admin.listUsers()
     if (options.json) for (const user of users) await printJson(user)
-    else if (users.length === 0) await print('No users are stored in the cluster. There may be others in the settings of its brokers.\n')
+    else if (users.length === 0) await print("No users are stored in the cluster. The brokers' settings may define users too.\n")
     else {
       const rows = users.map(({ name, mechanisms }) => [name, mechanisms.map(({ mechanism }) => mechanism).join(', ')])
       await print(table(['USER', 'LOGS IN BY'], rows))

@@ -16,9 +16,9 @@ export function summaryText(summary: ArchiveSummary, nowMs: number): string {
   ]
   if (newest === null) return `${lines[0]}\nIt has no restore point.\n${faultsText(summary.faults)}`
   lines.push(`${counted(noteCount, 'restore point')} from ${timeText(oldestNoteMs ?? newest.timeMs)} to ${ago(newest.timeMs)}`)
-  if (newest.clusterId !== clusterId) lines.push(`The newest one is still of cluster ${newest.clusterId}.`)
+  if (newest.clusterId !== clusterId) lines.push(`The newest restore point still belongs to cluster ${newest.clusterId}.`)
   if (newest.wholeAtMs === null) lines.push('No restore point has all partitions yet.')
-  else if (newest.wholeAtMs !== newest.timeMs) lines.push(`The newest one that has all partitions is of ${ago(newest.wholeAtMs)}.`)
+  else if (newest.wholeAtMs !== newest.timeMs) lines.push(`The newest restore point with all partitions is from ${ago(newest.wholeAtMs)}.`)
   if (newest.missingUsers !== null) {
     const { names, cause } = newest.missingUsers
     const state =
@@ -42,9 +42,9 @@ export function resultText(result: VerifyResult | RepairResult): string {
   const repaired = result.repaired.length === 0 ? '' : `Repaired:${faultsText(result.repaired)}\n`
   if (result.faults.length === 0) return repaired + found
   const cause = result.lacksCluster
-    ? 'No running cluster has responded, and only its disks may have the rest.'
-    : 'No disk has the rest as it was stored.'
-  return `${repaired}${found}\n${cause} \`ottla restore --skip-damaged\` brings back all that is intact.\n`
+    ? "The rest can be repaired only from the brokers' disks, but no running cluster responded."
+    : 'The rest cannot be repaired: no broker has the same bytes on disk.'
+  return `${repaired}${found}\n${cause} \`ottla restore --skip-damaged\` restores everything that is intact.\n`
 }
 
 function checkText({ noteCount, intactCount, newestIntactMs, sizeBytes, faults }: VerifyResult): string {
@@ -54,7 +54,7 @@ function checkText({ noteCount, intactCount, newestIntactMs, sizeBytes, faults }
   const left =
     newestIntactMs === null
       ? 'None of them is intact.'
-      : `Intact: ${intactCount}, the newest of them for --at '${timeText(newestIntactMs, 'exact')}'.`
+      : `Intact: ${intactCount}. To restore the newest intact one, use --at '${timeText(newestIntactMs, 'exact')}'.`
   return `${read} ${left}\n${faultsText(faults)}`
 }
 

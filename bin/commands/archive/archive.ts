@@ -37,7 +37,7 @@ export async function removeTopic(address: string, topic: string, flags: Archive
     const found = await archives.findTopic(archive, topic)
     if (found.topicIds.length === 0)
       throw new UsageError(`the archive has no topic '${visible(topic)}'. To see its topics: ottla archive status ${pasted(address)}`)
-    const onWait = () => remark('Waiting up to 90 s until its cluster, if it runs, has stopped copying it.\n')
+    const onWait = () => remark('Waiting up to 90 s for the cluster, if it is running, to stop archiving the topic.\n')
     return { found, removal: flags.execute && (await archives.removeTopic(env, archive, { topicIds: found.topicIds, onWait })) }
   })
   if (flags.json) return printJson({ topic, ...found, executed: removal !== undefined, ...removal })
@@ -45,14 +45,14 @@ export async function removeTopic(address: string, topic: string, flags: Archive
   if (removal === undefined) {
     const later = found.exists ? ' The topic exists, and would no longer be backed up.' : ''
     return print(
-      `This would remove the records of ${which} from every restore point of the archive.${later}\nTo do it for good, add --execute.\n`,
+      `This would remove the records of ${which} from every restore point of the archive.${later}\nTo remove them permanently, add --execute.\n`,
     )
   }
   await print(
-    `Removed the records of ${which}: deleted ${counted(removal.deletedCount, 'object')}, and wrote ${removal.rewrittenCount} again without them.\n`,
+    `Removed the records of ${which}: deleted ${counted(removal.deletedCount, 'object')}, and rewrote ${removal.rewrittenCount} without them.\n`,
   )
   if (removal.isStillNoted)
-    await print('No cluster has confirmed it. If one is writing to this archive, run this command again in a minute.\n')
+    await print('No cluster has confirmed the removal. If one is writing to this archive, run this command again in a minute.\n')
 }
 
 export async function handOver(address: string, flags: ArchiveFlags & { readonly to: string }): Promise<void> {
@@ -68,7 +68,7 @@ export async function handOver(address: string, flags: ArchiveFlags & { readonly
   const itself =
     'If another copy of this cluster has written here, stop it first. Its newer records are deleted after archive.retention.ms.\n'
   const effect = to === from ? itself : others
-  if (flags.execute) await print(`Cluster ${to} writes to the archive from its next attempt on.\n${effect}`)
+  if (flags.execute) await print(`Cluster ${to} will write to the archive at its next attempt.\n${effect}`)
   else await print(`This would let cluster ${to} write to the archive.\n${effect}To do it, add --execute.\n`)
 }
 

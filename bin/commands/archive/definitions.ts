@@ -17,13 +17,13 @@ export function addArchive(ottla: Command): void {
     .action(async (address, options) => (await import('./archive.ts')).verify(address, options))
   command('remove-topic <archive> <topic>')
     .description(
-      'Remove the records of a topic from all restore points, for good; it is not archived again. Only shows it without --execute.',
+      "Permanently remove a topic's records from all restore points, and stop archiving it. Without --execute, this is a dry run.",
     )
     .option('--execute', 'do it')
     .action(async (address, topic, options) => (await import('./archive.ts')).removeTopic(address, topic, options))
   command('hand-over <archive>')
     .description(
-      'Let a cluster write to the archive in place of the one that does, or confirm its new address. Only shows it without --execute.',
+      "Make another cluster the writer of the archive, or confirm the archive's new address. Without --execute, this is a dry run.",
     )
     .requiredOption('--to <cluster-id>', 'the id of that cluster, as `ottla cluster status` shows it')
     .option('--execute', 'do it')

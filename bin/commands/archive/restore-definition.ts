@@ -14,26 +14,24 @@ export function addRestore(ottla: Command): void {
   const restore = ottla
     .command('restore <archive>')
     .description(
-      'Restore from an archive (s3://bucket/prefix or a folder): a whole cluster, or topics into a running one. Only shows it without --execute.',
+      'Restore from an archive (s3://bucket/prefix or a folder): a whole cluster, or topics into a running one. Without --execute, this is a dry run.',
     )
     .option('-d, --data <dir>', 'restore a whole cluster into this directory, which must be empty or new')
     .option('-n, --nodes <n>', 'with --data: the number of nodes of the new cluster (default: 1)')
-    .option(
-      '--prefix <text>',
-      "restore into the running cluster of -b, with this text before the names of topics and groups; '' keeps them",
-    )
+    .option('--prefix <text>', "restore into the running cluster of -b, with this prefix for topic and group names; '' keeps the names")
     .option(
       '--at <time>',
       "the last restore point up to this time, such as '2026-12-22 14:05+01:00', or 2h for two hours ago (default: the newest)",
     )
-    .option('-t, --topic <name>', "only this topic, or those of a pattern such as 'orders*'; repeatable", (name, names: string[] = []) => [
-      ...names,
-      name,
-    ])
-    .option('-r, --replication-factor <n>', 'replicas of each topic (default: as it had, or the number of nodes if that is less)')
+    .option(
+      '-t, --topic <name>',
+      "only this topic, or those that match a pattern such as 'orders*'; repeatable",
+      (name, names: string[] = []) => [...names, name],
+    )
+    .option('-r, --replication-factor <n>', 'replicas of each topic (default: the original count, or the number of nodes if that is less)')
     .option('--keep-records', 'give every topic retention.ms=-1 and retention.bytes=-1, so that old records are not deleted at once')
-    .option('--accept-inconsistent', 'take the newest transactions and positions even if the end of some partition is missing')
-    .option('--skip-damaged', 'restore all that is intact of a damaged archive, and list the missing offsets')
+    .option('--accept-inconsistent', 'restore the newest transactions and group offsets even if the end of some partition is missing')
+    .option('--skip-damaged', 'restore everything that is intact in a damaged archive, and list the missing offsets')
     .option('--archive-key-file <file>', 'file with the key of an encrypted archive')
     .option('--cluster-secret-file <file>', 'file with the secret of the archived cluster; needed for its users if the archive has no key')
     .option('--execute', 'do it')

@@ -36,7 +36,7 @@ function contentsOf({ groups, users, aclCount, transactions: { committed, aborte
   return [
     groupIds.length > 0 && `${counted(groupIds.length, 'group')}: ${namesText(groupIds)}`,
     users.length > 0 && `${counted(users.length, 'user')}: ${namesText(users)}`,
-    aclCount > 0 && `${counted(aclCount, 'ACL')}, which count only on nodes that start with an authorizer`,
+    aclCount > 0 && `${counted(aclCount, 'ACL')}, which apply only on nodes that start with an authorizer`,
     committed + aborted > 0 && `${counted(committed + aborted, 'open transaction')}: ${committed} committed, ${aborted} aborted`,
   ].filter(line => line !== false)
 }
@@ -55,13 +55,10 @@ function damageOf({ damagedPartitions }: RestoreReport): string[] {
 }
 
 const WHEN_DAMAGED: ReadonlyMap<string, string> = new Map([
-  [
-    '__consumer_offsets',
-    'Commits of groups are missing. A group may read records again, or have no position and follow auto.offset.reset.',
-  ],
+  ['__consumer_offsets', 'Offset commits are missing. A group may read records again, or have no offset and follow auto.offset.reset.'],
   ['__share_group_state', 'Acknowledgements of share groups are missing. A group may get records again, or have no position.'],
-  ['__transaction_state', 'Decisions on transactions are missing. An open transaction is aborted unless its commit is certain.'],
-  ['_schemas', 'Schemas are missing. Records that name them cannot be decoded, and the registry may give their ids to new schemas.'],
+  ['__transaction_state', 'The outcomes of some transactions are missing. An open transaction is aborted unless its commit is certain.'],
+  ['_schemas', 'Schemas are missing. Records that use them cannot be decoded, and the registry may give their ids to new schemas.'],
 ])
 
 function damageWarnings({ damagedPartitions, mayHavePartialTransactions, replacedMetadata: replaced }: RestoreReport): string[] {
@@ -81,7 +78,7 @@ function damageWarnings({ damagedPartitions, mayHavePartialTransactions, replace
 const WHY_NO_USERS = {
   'left out': 'the archive has neither a key file nor a cluster secret to encrypt their credentials',
   'no cluster secret': 'their credentials are encrypted with the secret of the old cluster. Add --cluster-secret-file FILE',
-  'wrong cluster secret': 'the cluster secret is not that of the old cluster',
+  'wrong cluster secret': 'the cluster secret does not match that of the old cluster',
 } as const
 
 function warningsOf(report: RestoreReport, { skipDamaged }: RestoreOptions): string[] {
@@ -108,7 +105,7 @@ function warningsOf(report: RestoreReport, { skipDamaged }: RestoreOptions): str
     removedTopics.length > 0 && `These topics were removed from the archive: ${namesText(removedTopics)}.`,
     missingUsers !== null && `The users ${namesText(missingUsers.names)} are left out: ${WHY_NO_USERS[missingUsers.cause]}.`,
     old.length > 0 && `Retention will delete old records of ${namesText(old)} within minutes. --keep-records prevents that.`,
-    ...groups.map(({ groupId, refusal }) => refusal !== null && `The positions of ${visible(groupId)} were not set: ${refusal}.`),
+    ...groups.map(({ groupId, refusal }) => refusal !== null && `The offsets of ${visible(groupId)} were not set: ${refusal}.`),
   ]
   return warnings.filter(line => line !== false)
 }

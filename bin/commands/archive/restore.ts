@@ -44,8 +44,9 @@ function optionsOf(archive: string, flags: RestoreFlags): RestoreOptions {
     throw new UsageError('--data restores into a new directory, and --prefix and -b into a running cluster: give one of the two')
   if (archive === '' || data === '') throw new UsageError(`${data === '' ? '--data' : 'the address of the archive'} is empty`)
   if (data === undefined && prefix === undefined)
-    throw new UsageError('say where to restore: --data DIR for a new cluster, or --prefix restored. for topics in a running one')
-  if (prefix !== undefined && flags.nodes !== undefined) throw new UsageError('-n goes with --data: a running cluster has its nodes')
+    throw new UsageError('specify where to restore: --data DIR for a new cluster, or --prefix restored. for topics in a running one')
+  if (prefix !== undefined && flags.nodes !== undefined)
+    throw new UsageError('-n requires --data: a restore cannot change the number of nodes of a running cluster')
   if (!/^[\w.-]*$/.test(prefix ?? '')) throw new UsageError(`--prefix is '${prefix}': expected letters, digits and . _ -`)
   const nodes = data === undefined ? undefined : whole('-n', flags.nodes ?? '1', 1, MOST_NODES)
   const replicationFactor = flags.replicationFactor === undefined ? undefined : whole('-r', flags.replicationFactor, 1, 32_767)
@@ -78,7 +79,7 @@ function timeOf(text: string): number {
 /** The first Ctrl-C lets the restore remove what it has written. The second one ends the process at once. */
 async function untilSignal(options: RestoreOptions): Promise<RestoreReport> {
   const stopping = new AbortController()
-  const stop = () => stopping.abort(new Error('the restore was stopped. The same command begins it again.'))
+  const stop = () => stopping.abort(new Error('the restore was stopped. Run the same command to start over.'))
   process.once('SIGINT', stop).once('SIGTERM', stop)
   let shown = ''
   const onProgress = ({ restoredBytes, totalBytes }: RestoreProgress): void => {

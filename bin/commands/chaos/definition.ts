@@ -32,58 +32,62 @@ means not accepted:
 Exit codes with a command: 0 the guarantee holds · 1 it is violated · 2 wrong
 usage · 4 the program does not work without faults · 5 undecided
 Without a command, the exit code is 0 only if the check finds no anomaly and no
-node ended by itself. It is 5 if no fault was caused, or if no write was
+node exited by itself. It is 5 if no fault was caused, or if no write was
 acknowledged after the last one.`
 
 export function addChaos(ottla: Command): void {
-  const chaos = ottla.command('chaos').description('Cause faults, and check what your program or a cluster makes of them.')
+  const chaos = ottla.command('chaos').description('Cause faults, and check how your program or a cluster handles them.')
   chaos
     .command('run')
     .description('Start a temporary cluster, cause faults while your program or built-in clients write and read, then check all records.')
     .usage('[options] [-- <command...>]')
     .argument('[command...]')
-    .option('--report <file>', 'write a page of the run to this file.html; without a command, a file.svg gets a timeline')
+    .option('--report <file>', 'write a report of the run to this .html file; without a command, an .svg file gets a timeline')
     .option('--json', 'print the report as JSON')
     .optionsGroup(OF_PROGRAMS)
     .option('--in <topic>', 'topic that the program reads, to which Ottla writes the input; repeatable', collect)
     .option('--out <topic>', 'topic of its results, or of its dead letters; repeatable', collect)
     .option('--sample <file>', 'the input, as JSON lines, each sent with new ids (default: {"id": N})')
     .option('--id <field>', 'field that gets the id, such as order.id, key or headers.event-id; repeatable (default: id)', collect)
-    .option('--entity <field>', 'lines of the sample with one value in this field are the events of one entity; repeatable', collect)
+    .option('--entity <field>', 'sample lines with the same value in this field are the events of one entity; repeatable', collect)
     .option('--show-input', 'print three inputs, and run nothing')
-    .option('--schema <file>', 'write the input with this schema of Avro, Protobuf or JSON, and serve a schema registry')
-    .option('--unframed', "write only the data of --schema, without a registry's frame")
-    .option('--encode <command>', 'reads each input as a line of JSON, and prints the record to send')
+    .option('--schema <file>', 'write the input with this Avro, Protobuf or JSON schema, and serve a schema registry')
+    .option('--unframed', "encode with --schema, but omit the registry's magic byte and schema id")
+    .option('--encode <command>', 'command that reads each input as a line of JSON, and prints the record to send')
     .option('--schema-registry <[host:]port>', 'serve a schema registry, named in SCHEMA_REGISTRY_URL; 0 takes any free port')
-    .option('--postgres [port]', 'give the program a throw-away Postgres that fails, and compare its tables (default: any free port)')
+    .option(
+      '--postgres [port]',
+      'give the program a throw-away Postgres with injected faults, and compare its tables (default: any free port)',
+    )
     .option('--sql <path>', 'create its tables from this file, or folder of migrations; repeatable', collect)
-    .option('--migrate <command>', 'creates its tables, once for the run')
+    .option('--migrate <command>', "command that creates the program's tables, once per run")
     .option('--postgres-env <name[=value]>', 'also put the address of the database into this variable; repeatable', collect)
     .option('--disposable-server <url>', 'create the databases on this Postgres, in place of starting one')
     .option(
       '--http <name[=url|file]>',
-      'put the address of an HTTP service that fails into this variable; it responds with 200, as this mock, or with this file; repeatable',
+      'set this variable to the address of an HTTP service with injected faults; ' +
+        'it returns 200, forwards to this mock, or serves this file; repeatable',
       collect,
     )
     .option(
       '--idempotency-key <name>',
-      'header or field by which that service knows a repeated call, if its name does not say so; repeatable',
+      "header or field that is the service's idempotency key, if its name does not make that clear; repeatable",
       collect,
     )
     .option(
       '--proxy <name=address>',
-      'put the address of a proxy that fails into this variable; the program writes through it to your test server, such as redis://localhost:6399; repeatable',
+      'set this variable to the address of a proxy with injected faults; the program writes through it to your test server, such as redis://localhost:6399; repeatable',
       collect,
     )
-    .option('--feed <command>', 'gives the program one input, in place of --in')
-    .option('--check <command>', 'prints the results outside Kafka, one a line')
-    .option('--reset <command>', 'empties what the program keeps outside Kafka, before each experiment')
-    .option('--exactly-once', 'duplicates, and results of aborted input, violate the guarantee')
-    .option('--ordered', 'results out of the order of their input partition violate the guarantee')
-    .option('--same-state', 'any difference from the final state without faults violates the guarantee')
+    .option('--feed <command>', 'command that gives the program one input, instead of --in')
+    .option('--check <command>', 'command that prints the results stored outside Kafka, one per line')
+    .option('--reset <command>', "command that clears the program's state outside Kafka before each experiment")
+    .option('--exactly-once', 'treat duplicates, and results of aborted input, as violations')
+    .option('--ordered', "treat results that are out of their input partition's order as violations")
+    .option('--same-state', 'treat any difference from the final state of a run without faults as a violation')
     .option('--ignore <place[.field]>', 'leave this topic, table, route or field out of the verdict; repeatable', collect)
-    .option('--role <place=role>', 'this topic, table or route is a result, a queue, or for dead-letters; repeatable', collect)
-    .option('--bad-records', 'neither a record that cannot be parsed nor a schema registry that is down may block or cost other records')
+    .option('--role <place=role>', 'set the role of a topic, table or route: result, queue or dead-letters; repeatable', collect)
+    .option('--bad-records', 'treat it as a violation if an unparsable record or a schema registry outage blocks or loses other records')
     .option('--only <name,…>', 'run only these experiments, after the run without faults', collect)
     .option('--repeat <n>', 'run each experiment this many times (default: 1)')
     .option('--jobs <n>', 'number of experiments that run at the same time (default: 1)')

@@ -52,7 +52,7 @@ export async function postgresPlanOf({
   if (port !== undefined)
     await refuseServed(port).catch(({ code }: NodeJS.ErrnoException) => {
       const advice =
-        code === 'EACCES' ? 'Choose one from 1024 on' : 'The program would write to the server that listens there, so stop that first'
+        code === 'EACCES' ? 'Choose port 1024 or higher' : 'The program would write to the server that listens there, so stop that first'
       throw new UsageError(`--postgres: port ${port} cannot be used (${code}). ${advice}`)
     })
   return { server: disposableServer === undefined ? binaries() : loginOf(disposableServer), files, port, variables }
@@ -69,7 +69,7 @@ function binaries(): string {
 function loginOf(text: string): PostgresPlan['server'] {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url === undefined || !/^postgres(ql)?:$/.test(url.protocol) || url.hostname === '' || url.hash !== '')
-    throw new UsageError(`--disposable-server: expected a URL such as ${SERVER_URL}, with %-escapes for signs in the password`)
+    throw new UsageError(`--disposable-server: expected a URL such as ${SERVER_URL}, with %-escapes for special characters in the password`)
   if (!/^(\?sslmode=(disable|allow|prefer))?$/.test(url.search))
     throw new UsageError('--disposable-server: the URL cannot have parameters. Ottla connects to this server without TLS')
   return {
@@ -128,7 +128,9 @@ export function proxyPlansOf({ proxy = [], http = [], postgresEnv = [] }: Depend
   return proxy.map(proxyOf).map(({ name, address }) => {
     if (names.indexOf(name) !== names.lastIndexOf(name)) throw new UsageError(`--proxy ${name}: the options name this variable twice`)
     if (!isLoopback(address.server.host))
-      warn(`ottla: --proxy ${name}: ${address.server.host} is outside the loopback. The program writes to it, so it must be a test server`)
+      warn(
+        `ottla: --proxy ${name}: ${address.server.host} is not a loopback address. The program writes to it, so it must be a test server`,
+      )
     const key = randomBytes(16)
     return { name, address, checksumOf: bytes => createHmac('sha256', key).update(bytes).digest('hex').slice(0, 8) }
   })

@@ -32,7 +32,7 @@ export class EncodeCommand {
       mayLeaveProcesses: false,
       onLine,
     })
-    void ended.then(({ code, signal }) => this.#fail(`has ended with ${signal ?? `exit code ${code}`} before its input has`))
+    void ended.then(({ code, signal }) => this.#fail(`exited with ${signal ?? `exit code ${code}`} before the end of its input`))
   }
 
   /** After a failure, each call rejects with it. */

@@ -100,19 +100,20 @@ const MISFITS: readonly ((o: ProgramOptions) => string | false)[] = [
   o =>
     typeof o.postgres === 'string' &&
     Number(o.copies) > 1 &&
-    'a port for --postgres and --copies do not go together: each copy is known by ports of its own',
+    'a port for --postgres and --copies cannot be combined: each copy of the program needs its own ports',
   o => !!o.proxy && Number(o.jobs) > 1 && '--jobs cannot be used: experiments that run at the same time would share the server of --proxy',
-  o => !!o.badRecords && o.feed !== undefined && '--bad-records is for the records of --in',
-  o => !!o.entity && o.feed !== undefined && '--entity is for the records of --in',
-  o => !!o.in && o.feed !== undefined && '--in and --feed do not go together: each of them is the input',
-  o => o.schema !== undefined && o.feed !== undefined && '--schema is for the records of --in. --feed gets JSON',
+  o => !!o.badRecords && o.feed !== undefined && '--bad-records applies only to the records of --in',
+  o => !!o.entity && o.feed !== undefined && '--entity applies only to the records of --in',
+  o => !!o.in && o.feed !== undefined && '--in and --feed cannot be combined: both provide the input',
+  o => o.schema !== undefined && o.feed !== undefined && '--schema applies only to the records of --in. --feed gets JSON',
   o => !!o.unframed && o.schema === undefined && '--unframed needs --schema',
-  o => o.encode !== undefined && o.feed !== undefined && '--encode is for the records of --in. --feed gets JSON',
+  o => o.encode !== undefined && o.feed !== undefined && '--encode applies only to the records of --in. --feed gets JSON',
   o =>
-    o.encode !== undefined && o.schema !== undefined && '--encode and --schema do not go together. For a registry, add --schema-registry 0',
+    o.encode !== undefined && o.schema !== undefined && '--encode and --schema cannot be combined. For a registry, add --schema-registry 0',
   o => !!o.ordered && (!o.in || !o.out) && '--ordered compares the order of two topics, so it needs --in and --out',
-  o => o.port !== undefined && Number(o.copies) > 1 && '--port and --copies do not go together: each copy is known by ports of its own',
-  o => !!o.in?.some(topic => o.out?.includes(topic)) && 'a topic of --in cannot be one of --out: each input would be its own result',
+  o =>
+    o.port !== undefined && Number(o.copies) > 1 && '--port and --copies cannot be combined: each copy of the program needs its own ports',
+  o => !!o.in?.some(topic => o.out?.includes(topic)) && 'a topic cannot be both --in and --out: each input would be its own result',
   o => /\.svg$/i.test(o.report ?? '') && 'with a command, --report writes a page: name a file such as run.html',
   o => {
     const empty = (
@@ -133,7 +134,7 @@ export const lacksTopics = (o: ProgramOptions): boolean => !o.in && !o.out && o.
 export async function planOf(command: readonly string[], options: ProgramOptions): Promise<ProgramPlan> {
   // In `--in --out invoices`, the parser takes the second option for a value.
   const [bare] = Object.entries(options).find(([, value]) => [value].flat().some(word => /^--[a-z]/.test(String(word)))) ?? []
-  if (bare !== undefined) throw new UsageError(`${optionOf(bare)} lacks its value`)
+  if (bare !== undefined) throw new UsageError(`${optionOf(bare)} needs a value`)
   refuseMisplaced(command, { ottla: OTTLA, example: '--in orders --out invoices -- python billing.py' })
   const misfit = MISFITS.map(row => row(options)).find(reason => reason !== false)
   if (misfit !== undefined) throw new UsageError(misfit)
@@ -210,14 +211,14 @@ function roleOf(text: string): [place: string, role: Role] {
   const [, place, given] = /^(.+)=(.*)$/s.exec(text) ?? []
   const role = ROLES.find(each => each === given)
   if (role === undefined)
-    throw new UsageError(`--role is '${text}': expected a place, = and one of ${ROLES.join(', ')}, as in orders-retry=queue`)
+    throw new UsageError(`--role is '${text}': expected NAME=ROLE with one of the roles ${ROLES.join(', ')}, as in orders-retry=queue`)
   return [place!, role]
 }
 
 function topicsOf(option: string, names: readonly string[] = []): string[] {
   const wrong = names.find(name => !/^(?!\.\.?$|__)[\w.-]{1,249}$/.test(name))
   if (wrong === undefined) return [...new Set(names)]
-  const advice = wrong.includes(',') ? `repeat ${option} for more topics` : 'expected the name of a topic, of letters, digits, . _ and -'
+  const advice = wrong.includes(',') ? `repeat ${option} for more topics` : 'expected a topic name made of letters, digits, . _ and -'
   throw new UsageError(`${option} is '${wrong}': ${advice}`)
 }
 
@@ -259,7 +260,7 @@ function sampleOf({ sample, entity, id = entity ? [] : ['id'], in: topics }: Pro
 async function refuseBusy(option: string, port: number | undefined): Promise<void> {
   if (!port) return
   await checkPort({ port }).catch(({ code, message }: NodeJS.ErrnoException) => {
-    const advice = code === 'EACCES' ? 'Choose one from 1024 on' : 'Stop the program that listens there, or choose another port'
+    const advice = code === 'EACCES' ? 'Choose port 1024 or higher' : 'Stop the program that listens there, or choose another port'
     throw new UsageError(`${option}: ${message}. ${advice}`)
   })
 }

@@ -64,7 +64,7 @@ export function surveyLines({ survey }: ExperimentResult, { roles = [], ignore =
   })
   return [
     ...byRole,
-    ...(noise.length === 0 ? [] : [`noise, which differs from run to run and is left out: ${some(noise)}`]),
+    ...(noise.length === 0 ? [] : [`ignored as noise, because it differs from run to run: ${some(noise)}`]),
     ...(notCompared === undefined ? [] : [`only ids are counted, and the final state is not compared: ${notCompared}`]),
   ]
 }

@@ -50,7 +50,9 @@ function filesIn(folder: string, warn: (text: string) => void): SqlFile[] {
   })
   const unclear = parsed.find((file, i) => files[i]!.tool === UNKNOWN && changesSchema(file) && !changesSchema(parsed[i + 1] ?? file))
   if (unclear !== undefined)
-    warn(`--sql ${visible(unclear.path)}: its search_path ends with the file, as with psql. If your tool keeps it, use --migrate COMMAND`)
+    warn(
+      `--sql ${visible(unclear.path)}: its search_path applies only within the file, as with psql. If your tool keeps it, use --migrate COMMAND`,
+    )
   return parsed
 }
 

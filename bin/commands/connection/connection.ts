@@ -91,7 +91,7 @@ async function whyUnreachable(bootstrapServers: string, security: ClientSecurity
   const { noneServes, waitingNodes } = await import('../../../src/index/command-line/waiting-nodes.ts')
   const waiting = await waitingNodes(bootstrapServers.split(/[,\s]+/), security)
   if (waiting.length === 0) return new Error(`no broker responds at ${bootstrapServers}`, { cause })
-  return Object.assign(new Error(`no broker serves at ${bootstrapServers}.\n${noneServes(waiting)}`), { exitCode: UNREACHABLE })
+  return Object.assign(new Error(`no broker is serving clients at ${bootstrapServers}.\n${noneServes(waiting)}`), { exitCode: UNREACHABLE })
 }
 
 /** Undefined if no option says anything about it. */

@@ -13,7 +13,7 @@ const OPTION = /-Djava\.security\.auth\.login\.config==?(?:"([^"]+)"|'([^']+)'|(
 const SERVER = /^(?:(.+)\.)?KafkaServer$/
 /** A file that is left over from Kafka must not bring back users and passwords that these settings have replaced. */
 const OWN_USERS = ['users', 'users.file']
-const INSTEAD = 'Users can also be named by --user NAME:SECRET, OTTLA_USERS or OTTLA_USERS_FILE'
+const INSTEAD = 'Users can also be defined with --user NAME:SECRET, OTTLA_USERS or OTTLA_USERS_FILE'
 
 export interface JaasFile {
   /** The variable and the path, for messages. */
@@ -59,7 +59,7 @@ export function jaasSettings(
     // Compose files often set this key only for the login of the broker itself.
     const ofOttla = /\buser_/.test(entries) ? OWN_USERS.find(each => (others[each] ?? '') !== '') : undefined
     const rival = /\buser_/.test(others[key] ?? '') ? key : ofOttla
-    if (rival !== undefined) remarks.push(`${place}: ${name} has no effect, because ${rival} names the users`)
+    if (rival !== undefined) remarks.push(`${place}: ${name} has no effect, because ${rival} defines the users`)
     else config[key] = entries
   }
   return { config, remarks }

@@ -39,5 +39,5 @@ function speaksTls(server: string, ca: string): Promise<boolean> {
 /** @param o.hasUsers  clients have to log in */
 export function trustText(caFile: string, o: { readonly bootstrap: string; readonly hasUsers: boolean }): string {
   const login = o.hasUsers ? ' --user NAME:SECRET' : ''
-  return `Clients connect with TLS and trust the authority in ${caFile}: ottla topic list -b ${o.bootstrap.split(',')[0]} --tls-ca ${caFile}${login}\n`
+  return `Clients connect with TLS and trust the CA in ${caFile}: ottla topic list -b ${o.bootstrap.split(',')[0]} --tls-ca ${caFile}${login}\n`
 }

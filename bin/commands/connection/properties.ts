@@ -37,7 +37,7 @@ export async function clientProperties<K extends string>(
   if (refused !== undefined) throw new ToolError(`the client property ${refused}${className} is not supported here`)
   const provided = Object.keys(all).find(key => 'config.providers' in all && isUsed(key) && /\$\{[^}]+:[^}]*\}/.test(all[key]!))
   if (provided !== undefined) throw new ToolError(`${provided} takes its value from config.providers, which is not supported here`)
-  if (others.length > 0) warn(`${file}: without effect here: ${namesOf(others, all)}`)
+  if (others.length > 0) warn(`${file}: these properties have no effect in Ottla: ${namesOf(others, all)}`)
   await addJaasFile(all)
   const used = Object.fromEntries(known.filter(key => all[key] !== undefined).map(key => [key, all[key]!.trim()]))
   try {
@@ -50,7 +50,7 @@ export async function clientProperties<K extends string>(
 /** A line that has neither a dotted name nor a value may be the rest of a secret. */
 function namesOf(keys: readonly string[], properties: Readonly<Record<string, string>>): string {
   const names = keys.filter(key => isPropertyName(key) || (/^[a-z]+$/.test(key) && /[^=]/.test(properties[key]!)))
-  return [...names, ...(names.length < keys.length ? ['lines that are no properties'] : [])].join(', ')
+  return [...names, ...(names.length < keys.length ? ['lines that are not properties'] : [])].join(', ')
 }
 
 /** Without sasl.jaas.config, Java's clients take the section KafkaClient of the JAAS file that Java's options name. */
@@ -79,7 +79,7 @@ export async function propertiesIn(file: string): Promise<Record<string, string>
  */
 export function refuseOthers(option: string, given: Readonly<Record<string, string>>, known: readonly string[]): void {
   const odd = Object.keys(given).find(key => !known.includes(key))
-  if (odd !== undefined) throw new ToolError(`--${option} ${odd} is not supported here. These are: ${known.join(', ')}`)
+  if (odd !== undefined) throw new ToolError(`--${option} ${odd} is not supported here. Supported: ${known.join(', ')}`)
 }
 
 /** Replaces \t and \n as typed in a shell. */

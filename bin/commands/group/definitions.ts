@@ -18,7 +18,7 @@ export function addGroup(ottla: Command): void {
     .description('Show how many records groups have still to read in each topic. Without an id, for all groups.')
     .action(async (ids, options) => (await import('./lag.ts')).lag(ids, options))
   client(group.command('reset-offsets <id>'))
-    .description('Change the committed offsets of a group that has no members. Only shows the changes without --execute.')
+    .description('Change the committed offsets of a group that has no members. Without --execute, this is a dry run.')
     .option('-t, --topic <name[:0,1]>', 'for this topic, or for some of its partitions; repeatable', collect, [])
     .option('--all-topics', 'for all topics for which the group has committed offsets')
     .option('--to-earliest', 'to the oldest record')

@@ -33,7 +33,7 @@ export async function list(
       const rows = groups.map(({ groupId, state, type, protocolType }) => [groupId, state, type, protocolType])
       await print(table(['GROUP', 'STATE', 'TYPE', 'OF'], rows))
     } else if (states === undefined && types === undefined) {
-      await print('There are no groups. Consumers make one: ottla consume TOPIC -g GROUP\n')
+      await print('There are no groups. A consumer creates one: ottla consume TOPIC -g GROUP\n')
     } else await print('There is no such group. To list all groups: ottla group list\n')
   })
 }
@@ -162,11 +162,13 @@ export async function remove(groupIds: readonly string[], options: ClientOptions
 export async function deleteOffsets(groupId: string, options: ClientOptions & { readonly topic: readonly string[] }): Promise<void> {
   const wanted = parseTopicPartitions(options.topic)
   if (wanted.length === 0)
-    throw new UsageError('say for which topics: give --topic NAME or --topic NAME:0,1; to delete the whole group: ottla group delete')
+    throw new UsageError('specify the topics: give --topic NAME or --topic NAME:0,1; to delete the whole group: ottla group delete')
   await withKafka(options, async (_kafka, admin, connection) => {
     const [group] = await admin.describeGroups([groupId])
     if (group!.protocolType === 'share' && wanted.some(({ partitions }) => partitions !== undefined))
-      throw new UsageError(`${groupId} is a share group, which forgets only whole topics: give --topic NAME without partitions`)
+      throw new UsageError(
+        `${groupId} is a share group, whose offsets can be deleted only for whole topics: give --topic NAME without partitions`,
+      )
     const committed = await admin.progress.offsets(group!)
     const chosen = wanted.flatMap(({ topic, partitions }) => {
       const found = committed.filter(
@@ -175,7 +177,7 @@ export async function deleteOffsets(groupId: string, options: ClientOptions & { 
       const missing = partitions?.find(partition => !found.some(offset => offset.partition === partition))
       if (found.length === 0 || missing !== undefined) {
         const what = missing === undefined ? topic : `${topic}-${missing}`
-        throw new Error(`${groupId} has no committed offsets of ${what}. To see those it has: ottla group describe ${groupId}`)
+        throw new Error(`${groupId} has no committed offsets for ${what}. To see its offsets: ottla group describe ${groupId}`)
       }
       return found
     })

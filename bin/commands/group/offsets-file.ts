@@ -47,7 +47,7 @@ export function parseOffsets(bytes: Uint8Array): SavedOffset[] {
   const found = new Map<string, SavedOffset>()
   for (const row of rows) {
     const saved = savedOffsetOf(row)
-    if (row.cells.length !== rows[0]!.cells.length) throw new Error(`line ${row.line} has other columns than line ${rows[0]!.line}`)
+    if (row.cells.length !== rows[0]!.cells.length) throw new Error(`line ${row.line} has different columns from line ${rows[0]!.line}`)
     const key = JSON.stringify([saved.groupId, saved.topic, saved.partition])
     if ((found.get(key) ?? saved).offset !== saved.offset)
       throw new Error(`line ${row.line}: ${saved.topic}-${saved.partition} has another offset in an earlier line`)
@@ -64,10 +64,10 @@ export function offsetsFor(saved: readonly SavedOffset[], groupId: string): Save
 function savedOffsetOf({ line, cells }: Row): SavedOffset {
   if (cells.length !== 3 && cells.length !== 4) throw new Error(`line ${line}: ${FORM}`)
   const [topic, partition, offset] = cells.slice(-3) as [string, string, string]
-  if (!/^[\w.-]{1,249}$/.test(topic)) throw new Error(`line ${line}: '${visible(topic)}' is no name of a topic: ${FORM}`)
+  if (!/^[\w.-]{1,249}$/.test(topic)) throw new Error(`line ${line}: '${visible(topic)}' is not a valid topic name: ${FORM}`)
   const number = (what: string, text: string) => {
     if (!/^\d+$/.test(text) || !Number.isSafeInteger(Number(text)))
-      throw new Error(`line ${line}: the ${what} is '${visible(text)}': expected a whole number from 0 on, in plain digits`)
+      throw new Error(`line ${line}: the ${what} is '${visible(text)}': expected a whole number of 0 or more, in plain digits`)
     return Number(text)
   }
   return { groupId: cells.at(-4), topic, partition: number('partition', partition), offset: number('offset', offset) }

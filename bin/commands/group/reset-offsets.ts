@@ -69,7 +69,7 @@ function targetOf(groupId: string, options: ResetOptions): ResetTarget {
   if (options.fromFile !== undefined) given.push(savedTarget(groupId, options.fromFile, options.topic))
   if (given.length === 1) return given[0]!
   throw new UsageError(
-    'say where to move the offsets: give one of --to-earliest, --to-latest, --to-offset N, --to-datetime TIME, --by-duration 2h, --shift-by N, --from-file FILE',
+    'specify where to move the offsets: give one of --to-earliest, --to-latest, --to-offset N, --to-datetime TIME, --by-duration 2h, --shift-by N, --from-file FILE',
   )
 }
 
@@ -97,7 +97,7 @@ function obstacleText(groupId: string, { topic, partition, reason }: ResetPlan['
   const name = `${topic}-${partition}`
   return reason === 'no leader'
     ? `${name} does not exist, or has no leader at the moment. Leave it out, or check it with: ottla topic describe ${topic}`
-    : `${groupId} has no committed offset of ${name} to shift. Use --to-earliest, --to-latest or --to-offset.`
+    : `${groupId} has no committed offset for ${name} to shift. Use --to-earliest, --to-latest or --to-offset.`
 }
 
 async function show(

@@ -9,7 +9,7 @@ export interface AllowHostOption {
 
 /** @param served  names the servers of the command in its help */
 export function allowHost(served: string): Option {
-  const description = `a name with a dot by which ${served} may be called, such as that of a proxy; repeatable`
+  const description = `also accept this host name for ${served}, such as the name of a proxy; repeatable`
   return new Option('--allow-host <name>', description).argParser((name: string, before: string[] = []) => [...before, name])
 }
 

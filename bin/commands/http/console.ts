@@ -34,21 +34,21 @@ export async function webConsole(options: ConsoleOptions): Promise<void> {
   const { host } = options
   const address = { host, port: whole('--port', options.port, 0, 65_535), isExplicit: host !== '127.0.0.1' }
   const given = { allowedHosts: allowedHosts(options), registry: registryUrl(options.schemaRegistry), keys: await keysOf(options) }
-  const exposed = `--host ${host}: other machines get the console only with a login and over TLS.`
+  const exposed = `--host ${host}: access to the console from other machines requires a login and TLS.`
   if (!isLoopback(host) && given.keys === undefined) throw new UsageError(`${exposed} Give --tls-cert and --tls-key.`)
   outliveOutput()
   const signal = signalled()
   const logger = loggerTo(writeToStderr, 'warn', options.json === true)
   const cluster = await reach(options, logger)
   if (!isLoopback(host) && cluster.login === 'none')
-    throw new UsageError(`${exposed} The cluster must have users, and this command no login of its own, by --user or otherwise.`)
+    throw new UsageError(`${exposed} The cluster must have users, and this command must not have its own login (such as --user).`)
   const port = await LazyPort.open(address)
   try {
     const facts = { host, logger, servedBy: null, isReadOnly: options.readOnly === true }
     port.serve(() => openWebConsole({ ...given, ...cluster, ...facts }))
     const url = urlOf(port, { isEncrypted: given.keys !== undefined, name: hostname() })
     if (options.json) await printJson({ event: 'ready', url })
-    else await print(`Open ${url} in a browser. Ctrl-C ends it.\n`)
+    else await print(`Open ${url} in a browser. Ctrl-C stops it.\n`)
     await signal
   } finally {
     await port.close()

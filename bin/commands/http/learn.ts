@@ -21,7 +21,7 @@ export async function learn(options: LearnOptions): Promise<void> {
   try {
     if (options.json) await printJson({ event: 'ready', url, bootstrapServers })
     else
-      await print(`See Kafka work: ${url}\nYour own clients can connect to ${bootstrapServers}\nAll data is in memory. Ctrl-C ends it.\n`)
+      await print(`See Kafka work: ${url}\nYour own clients can connect to ${bootstrapServers}\nAll data is in memory. Ctrl-C stops it.\n`)
     if (options.open && !options.json && process.stdout.isTTY) openInBrowser(url)
     await signal
   } finally {

@@ -46,7 +46,7 @@ const RESERVED_PORT = 8080
  */
 export function givenAddress({ console: text, readOnly }: ConsoleOption): ConsoleAddress | undefined {
   if (text === 'off' && readOnly)
-    throw new UsageError('--read-only is about the console, and clients can still write: leave it out with --console off')
+    throw new UsageError('--read-only affects only the console, not clients: remove it when using --console off')
   if (text === undefined || text === 'off') return undefined
   const address = parseServiceAddress(text)
   if (address === undefined || address.host === '') throw new UsageError(`--console is '${text}': expected a port, HOST:PORT, or off`)
@@ -57,7 +57,7 @@ export function givenAddress({ console: text, readOnly }: ConsoleOption): Consol
 export function refuseExposed(address: ConsoleAddress | undefined, securityProtocol: string): void {
   if (address === undefined || isLoopback(address.host) || securityProtocol === 'SASL_SSL') return
   throw new UsageError(
-    `--console ${formatAddress(address)}: other machines get the console only with a login and over TLS.\nStart it with --tls and --user NAME:SECRET, or give only a port.`,
+    `--console ${formatAddress(address)}: access to the console from other machines requires a login and TLS.\nStart it with --tls and --user NAME:SECRET, or give only a port.`,
   )
 }
 

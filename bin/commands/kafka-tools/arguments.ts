@@ -66,7 +66,7 @@ export class Arguments<O extends Options> {
     const value = this.get(name)
     if (value === undefined) return undefined
     if (!/^-?\d{1,15}$/.test(value) || Number(value) < least)
-      throw new ToolError(`--${name} is '${value}': expected a whole number from ${least} on`)
+      throw new ToolError(`--${name} is '${value}': expected a whole number of ${least} or more`)
     return Number(value)
   }
 

@@ -101,7 +101,7 @@ function entitiesOf(given: ConfigArguments): (Entity | ClientEntity)[] {
   if (names.length > long.length) throw new ToolError('Each --entity-name or --entity-default needs an --entity-type')
   const known = [...Object.keys(TYPES), ...CLIENT_TYPES]
   const odd = entities.find(({ type }) => !known.includes(type))
-  if (odd !== undefined) throw new ToolError(`--entity-type ${odd.type} is not supported here. These are: ${known.join(', ')}`)
+  if (odd !== undefined) throw new ToolError(`--entity-type ${odd.type} is not supported here. Supported: ${known.join(', ')}`)
   if (entities.some(({ type, name }) => type === 'broker-loggers' && !/^\d+$/.test(name ?? '')))
     throw new ToolError('--entity-type broker-loggers needs the id of a broker: --entity-name ID')
   const types = entities.map(({ type }) => type).sort()

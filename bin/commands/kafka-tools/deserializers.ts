@@ -31,6 +31,6 @@ const KNOWN: Readonly<Record<string, Read>> = {
 export function deserializer(className = 'String'): Read {
   const name = className.replace(/^org\.apache\.kafka\.common\.serialization\./, '').replace(/Deserializer$/, '')
   const read = KNOWN[name]
-  if (read === undefined) throw new ToolError(`${className} is not supported here. These are: ${Object.keys(KNOWN).join(', ')}`)
+  if (read === undefined) throw new ToolError(`${className} is not supported here. Supported: ${Object.keys(KNOWN).join(', ')}`)
   return read
 }

@@ -52,7 +52,7 @@ export async function remove(text: string, options: ClientOptions): Promise<void
     const left = await stillOn(admin, id)
     if (left.length > 0)
       throw new Error(
-        `broker ${id} still has a copy of ${some(left)}, which would be lost.\nMove them first: ottla node drain ${id} --execute`,
+        `broker ${id} still has a replica of ${some(left)}, which would be lost.\nMove them first: ottla node drain ${id} --execute`,
       )
     await admin.unregisterBroker(id)
     const votes = (await admin.describeMetadataQuorum()).voters.some(({ nodeId }) => nodeId === id)

@@ -64,12 +64,12 @@ export function movesOf(plan: readonly Located[], where: readonly Located[], bro
     const { topic, partition, replicas } = each
     const count = counts.get(topic)
     if (count === undefined) return [`there is no topic ${topic}`]
-    if (!known.has(nameOf(each))) return [`${topic} has no partition ${partition}: it has ${count}, counted from 0`]
+    if (!known.has(nameOf(each))) return [`${topic} has no partition ${partition}: it has ${count}, numbered from 0`]
     if (plan.findIndex(other => nameOf(other) === nameOf(each)) < i) return [`partition ${partition} of ${topic} is listed twice`]
     if (replicas.length === 0) return [`partition ${partition} of ${topic} would have no replicas`]
     if (new Set(replicas).size < replicas.length) return [`partition ${partition} of ${topic} would have two replicas on one broker`]
     const missing = replicas.filter(id => !brokerIds.has(id))
-    return missing.length === 0 ? [] : [`there is no broker ${missing.join(', ')}, which partition ${partition} of ${topic} names`]
+    return missing.length === 0 ? [] : [`there is no broker ${missing.join(', ')}, to which partition ${partition} of ${topic} is assigned`]
   })
   if (mistakes.length > 0) {
     const more = mistakes.length > SHOWN_MISTAKES ? [`and ${mistakes.length - SHOWN_MISTAKES} more`] : []

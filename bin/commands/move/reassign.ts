@@ -28,7 +28,7 @@ export async function reassign(options: ReassignOptions): Promise<void> {
   const { brokers, file, execute, cancel, verify } = options
   const json = options.json === true
   if ([execute, cancel, verify].filter(Boolean).length > 1)
-    throw new UsageError('--execute, --cancel and --verify exclude each other: give one')
+    throw new UsageError('--execute, --cancel and --verify cannot be combined: give one')
   if (file !== undefined && (options.topic.length > 0 || brokers !== undefined))
     throw new UsageError('--file says which partitions go where: leave --topic and --brokers out')
   const wanted = file === undefined ? undefined : readPlan(file)
@@ -46,13 +46,13 @@ export async function reassign(options: ReassignOptions): Promise<void> {
           ongoing.map(({ topic, partition }) => ({ topic, partition, replicas: null })),
         )
       await showOngoing(ongoing, json)
-      if ((await freeAgain(admin)) && !json) await print('The limit for moves is removed.\n')
+      if ((await freeAgain(admin)) && !json) await print('The reassignment throttle is removed.\n')
       if (cancel && ongoing.length > 0 && !json) await print('\nCancelled: the partitions have their previous replicas.\n')
     })
     return
   }
   if (wanted === undefined && (chosen.length === 0 || brokers === undefined))
-    throw new UsageError('say which partitions to move where: give --topic NAME (or NAME:0,1) and --brokers 1,2,3, or --file PLAN.json')
+    throw new UsageError('specify which partitions to move where: give --topic NAME (or NAME:0,1) and --brokers 1,2,3, or --file PLAN.json')
   const ids = brokers?.split(',').map(id => whole('--brokers', id.trim(), 0))
   const factor = options.replicationFactor === undefined ? undefined : whole('--replication-factor', options.replicationFactor, 1)
   const limit = throttleOf(options.throttle)
@@ -89,12 +89,12 @@ async function plan(
   const { brokers } = await admin.describeCluster()
   const missing = o.ids.find(id => !brokers.some(({ nodeId }) => nodeId === id))
   if (missing !== undefined)
-    throw new Error(`broker ${missing} is not in service. These are: ${brokers.map(({ nodeId }) => nodeId).join(', ')}`)
+    throw new Error(`broker ${missing} is not in service. Brokers in service: ${brokers.map(({ nodeId }) => nodeId).join(', ')}`)
   const partitions = o.chosen.flatMap(({ topic, partitions: numbers }) => {
     const all = where.filter(each => each.topic === topic)
     if (all.length === 0) throw new Error(`there is no topic ${topic}. To list the topics: ottla topic list`)
     const strange = numbers?.find(number => number >= all.length)
-    if (strange !== undefined) throw new Error(`${topic} has no partition ${strange}: it has ${all.length}, counted from 0`)
+    if (strange !== undefined) throw new Error(`${topic} has no partition ${strange}: it has ${all.length}, numbered from 0`)
     return all.filter(({ partition }) => numbers?.includes(partition) ?? true)
   })
   const sites = brokers.filter(({ nodeId }) => o.ids.includes(nodeId)).map(({ nodeId: id, rack }) => ({ id, rack }))

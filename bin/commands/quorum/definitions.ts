@@ -8,23 +8,23 @@ export function addQuorum(ottla: Command): void {
     .description('Show the leader, the voters and the followers of the metadata log, and how far behind each of them is.')
     .action(async options => (await import('./quorum.ts')).describe(options))
   client(quorum.command('add <id>'))
-    .description('Make a node a voter while the cluster stays in service. Only shows the change without --execute.')
+    .description('Make a node a voter while the cluster stays in service. Without --execute, this is a dry run.')
     .option('--execute', 'do it')
     .action(async (id, options) => (await import('./quorum-voters.ts')).change('add', id, options))
   client(quorum.command('remove <id>'))
     .description(
-      'Remove a node, or a disk that is gone, from the voters while the cluster stays in service. Only shows the change without --execute.',
+      'Remove a node, or a disk that is gone, from the voters while the cluster stays in service. Without --execute, this is a dry run.',
     )
     .option('--execute', 'do it')
     .action(async (id, options) => (await import('./quorum-voters.ts')).change('remove', id, options))
   quorum
     .command('recover')
     .description(
-      'When most voters are lost for good, or the metadata of a single node are damaged: make a stopped node the only voter. Only shows what may be missing without --execute.',
+      "Make a stopped node the only voter, when most voters are permanently lost or a single node's metadata is damaged. Without --execute, only shows what may be lost.",
     )
     .addOption(new Option('-d, --data <dir>', 'data directory of the node that is left').default('./ottla-data').env('OTTLA_DATA'))
     .option('--keep <ids>', 'other brokers that still have their data and will rejoin, such as 4,5')
-    .option('--start-empty', 'begin partitions without a remaining copy again, empty (default: they have no leader)')
+    .option('--start-empty', 'recreate partitions that have no replica left as empty partitions (default: they stay without a leader)')
     .option('--execute', 'do it')
     .option('--json', 'print JSON')
     .action(async options => (await import('./recover.ts')).recover(options))

@@ -30,7 +30,9 @@ export async function change(type: ChangeType, text: string, options: ChangeOpti
       return
     }
     const handsOver =
-      type === 'remove' && quorum.leaderId === id ? `Node ${id} leads: it ${executed ? 'handed' : 'hands'} over first.\n` : ''
+      type === 'remove' && quorum.leaderId === id
+        ? `Node ${id} is the active controller: it ${executed ? 'handed' : 'hands'} over leadership first.\n`
+        : ''
     await print(`${handsOver}Voters ${executed ? 'were' : 'are'} ${before.join(', ')}; ${executed ? 'now' : 'then'} ${strengthOf(after)}\n`)
     if (!executed) await print('\nNothing was changed. To do it, add --execute.\n')
   })
@@ -46,7 +48,7 @@ function additionOf({ voters, observers }: QuorumDescription, id: number): Chang
     )
   }
   if (observer === undefined || observer.directoryId === null) {
-    throw new Error(`node ${id} does not follow the metadata log.\nStart it first: ottla start --node-id ${id} --join HOST:PORT`)
+    throw new Error(`node ${id} is not replicating the metadata log.\nStart it first: ottla start --node-id ${id} --join HOST:PORT`)
   }
   return { type: 'add', voter: { nodeId: id, directoryId: observer.directoryId } }
 }

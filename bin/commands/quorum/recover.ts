@@ -19,7 +19,7 @@ export async function recover(options: RecoverOptions): Promise<void> {
   const { data: directory } = options
   if (readClusterFile(directory) !== undefined)
     throw new UsageError(
-      `${directory} holds a cluster. Name the directory of the node that is left, such as --data ${nodeDirectory(directory, 1)}`,
+      `${directory} holds a cluster. Specify the directory of the surviving node, such as --data ${nodeDirectory(directory, 1)}`,
     )
   const keep = options.keep?.split(',').map(text => whole('--keep', text.trim(), 0)) ?? []
   const executed = options.execute === true
@@ -41,23 +41,23 @@ const NOT_DONE =
 function salvageText({ nodeId, metadata, partitions }: Recovered, executed: boolean): string {
   const topics = [...new Set(partitions.map(({ topic }) => topic))].sort()
   return [
-    `The metadata of node ${nodeId} are damaged. They are whole up to offset ${metadata.endOffset} in epoch ${metadata.epoch}.`,
+    `The metadata of node ${nodeId} is damaged. It is intact up to offset ${metadata.endOffset} in epoch ${metadata.epoch}.`,
     'Later changes are missing: topics, settings, users and ACLs.',
     NO_RETENTION,
     `Topics that keep all their records: ${topics.join(', ') || 'none'}`,
     'The records of other topics go to logs/set-aside at the next start (ottla set-aside list).',
-    'With tiered storage, start the node with its archive: the logs take their old records from there.',
+    'With tiered storage, start the node with its archive: it reads older records from there.',
     '',
     executed
       ? 'The damaged files are kept as meta.damaged-N. Start the node with its usual command, and check its settings, users and ACLs.\n'
-      : 'A copy of the data directory may lose less. Nothing was changed. To go on with these metadata, add --execute.\n',
+      : 'Restoring a backup of the data directory may lose less. Nothing was changed. To continue with this metadata, add --execute.\n',
   ].join('\n')
 }
 
 function stillRuns(directory: string): string {
   return (
-    `the node with the data in ${directory} still runs. Stop it only when you are sure that most voters are lost for good:\n` +
-    'until it is recovered, it serves nothing after a restart.'
+    `the node with the data in ${directory} is still running. Stop it only when you are sure that most voters are permanently lost:\n` +
+    'after a restart it cannot serve clients until it is recovered.'
   )
 }
 
@@ -75,28 +75,28 @@ function nodesText({
   const lowered = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
   return [
     `Node ${nodeId} ${recoveryId === null ? 'becomes' : 'is now'} the only voter of cluster ${clusterId}.`,
-    ...(isSalvaged ? ['Its metadata are damaged. Only those before the damage count.', NO_RETENTION] : []),
+    ...(isSalvaged ? ['Its metadata is damaged. Only the entries before the damage are kept.', NO_RETENTION] : []),
     ...lostVoters.map(({ nodeId: id, addresses }) =>
       addresses.length === 0
-        ? `Voter ${id} was not asked, because its address is not known. Make sure that it does not run.`
-        : `Voter ${id} does not respond with its data at ${addresses.join(', ')}.`,
+        ? `Voter ${id} was not contacted, because its address is not known. Make sure that it is not running.`
+        : `Voter ${id} does not respond at ${addresses.join(', ')}, or no longer has its data.`,
     ),
     ...(lostBrokers.length === 0
       ? []
-      : [`Brokers that lose their replicas: ${lostBrokers.join(', ')}. --keep names those that still have their data.`]),
+      : [`Brokers that lose their replicas: ${lostBrokers.join(', ')}. Use --keep for those that still have their data.`]),
     ...(keptBrokers.length === 0 ? [] : [`Brokers that keep their replicas: ${keptBrokers.join(', ')}.`]),
     ...(lowered.length === 0 ? [] : [`New defaults of all brokers: ${lowered.join(' ')}`]),
     '',
-    `The metadata here end in epoch ${metadata.epoch} at offset ${metadata.endOffset}. If the other voters went on without this node, ` +
-      'their later changes are missing: topics, settings, users, ACLs, records and committed offsets.',
+    `This node's metadata log ends in epoch ${metadata.epoch} at offset ${metadata.endOffset}. If the other voters continued without ` +
+      'this node, their later changes are missing: topics, settings, users, ACLs, records and committed offsets.',
   ].join('\n')
 }
 
 const FATES = {
   'in sync': 'in sync at that point',
   behind: 'OUT OF SYNC at that point, so acknowledged records may be missing',
-  empty: 'WITHOUT A COPY, and begun again empty',
-  offline: 'WITHOUT A COPY, and without a leader until a directory with a copy rejoins (--start-empty begins them again empty)',
+  empty: 'WITHOUT A REPLICA, and recreated empty',
+  offline: 'WITHOUT A REPLICA, and without a leader until a node with a replica rejoins (--start-empty recreates them empty)',
 } as const
 
 function lossesOf({ partitions }: Recovered): string[] {
@@ -119,7 +119,7 @@ const INTERNAL: Readonly<Record<string, string>> = Object.assign(Object.create(n
 
 function nextSteps({ nodeId, recoveryId }: Recovered): string {
   return [
-    `Start node ${nodeId} with its usual command. All other data directories of the cluster are shut out. To add a node:`,
+    `Start node ${nodeId} with its usual command. All other data directories of the cluster can no longer join as they are. To add a node:`,
     `  start it with an empty directory, or with its old one and -X controller.quorum.rejoin=${recoveryId}`,
     '  then: ottla quorum add ID --execute, and ottla partition reassign for more replicas',
   ].join('\n')

@@ -25,7 +25,7 @@ export async function consumeInGroup(topics: readonly string[] | RegExp, groupId
     )
   }
   if (options.partition.length > 0)
-    throw new UsageError('in a group the partitions are shared among the members: -p and -g exclude each other')
+    throw new UsageError('in a group the partitions are shared among the members: -p and -g cannot be combined')
   const count = options.count === undefined ? Number.POSITIVE_INFINITY : whole('-n', options.count, 1)
 
   await withKafka(

@@ -42,7 +42,7 @@ async function consumeAs(format: Format, topics: ReturnType<typeof parseTopics>,
   const isolationLevel = options.committed ? 'read_committed' : 'read_uncommitted'
   if (options.group !== undefined) return consumeInGroup(topics, options.group, { ...options, print: format, idleMs, isolationLevel })
   if (!options.commit || options.instance !== undefined) throw new UsageError('--no-commit and --instance need a group: give -g GROUP')
-  if (options.fromBeginning && options.offset !== undefined) throw new UsageError('--from-beginning and -o exclude each other: give one')
+  if (options.fromBeginning && options.offset !== undefined) throw new UsageError('--from-beginning and -o cannot be combined: give one')
   const position: WrittenOffset = options.fromBeginning ? { type: 'earliest' } : parsePosition(options.offset ?? 'end')
   const chosen = options.partition.map(text => whole('-p', text, 0))
   const count = options.count === undefined ? Number.POSITIVE_INFINITY : whole('-n', options.count, 1)
@@ -94,7 +94,7 @@ async function choosePartitions(admin: Admin, topics: readonly string[] | RegExp
   return (await findTopics(admin, topics)).flatMap(({ name, partitions }) => {
     const all = partitions.map(({ partition }) => partition)
     const missing = chosen.find(partition => !all.includes(partition))
-    if (missing !== undefined) throw new Error(`${name} has no partition ${missing}: it has ${all.length}, counted from 0`)
+    if (missing !== undefined) throw new Error(`${name} has no partition ${missing}: it has ${all.length}, numbered from 0`)
     return (chosen.length > 0 ? [...new Set(chosen)] : all).map(partition => ({ topic: name, partition }))
   })
 }

@@ -31,7 +31,9 @@ export async function deleteRecords(texts: readonly string[], options: DeleteRec
       const needed = cuts.filter(({ from, to }) => to > from)
       await admin.deleteRecords(needed.map(({ topic, partition, to }) => ({ topic, partition, beforeOffset: to }))).catch(error => {
         if (error.codeName !== 'POLICY_VIOLATION') throw error
-        throw new Error('Records of a compacted topic cannot be deleted. They go when a newer record has their key.', { cause: error })
+        throw new Error('Records of a compacted topic cannot be deleted. Compaction removes them when a newer record has their key.', {
+          cause: error,
+        })
       })
     }
     await show(cuts, options)

@@ -66,9 +66,8 @@ export function parseJsonRecord(line: string): JsonRecord {
 
 function aboutUnknown(name: string): string {
   const nearest = nearestName(name.toLowerCase(), MEMBERS)
-  const advice =
-    nearest === undefined ? `A record has ${MEMBERS.join(', ')}; other data belongs into "value"` : `Did you mean "${nearest}"?`
-  return `${JSON.stringify(name)} is not a member of a record. ${advice}`
+  const advice = nearest === undefined ? `A record has ${MEMBERS.join(', ')}; other data belongs in "value"` : `Did you mean "${nearest}"?`
+  return `${JSON.stringify(name)} is not a field of a record. ${advice}`
 }
 
 /** Only for exported lines, which have an offset. */
@@ -132,7 +131,7 @@ function timestampOf(json: unknown): number | undefined {
   if (typeof json !== 'number' || !Number.isInteger(json)) throw new Error('"timestamp" must be a whole number of milliseconds since 1970')
   if (Number.isSafeInteger(json)) return json
   throw new Error(
-    '"timestamp" is beyond 2^53, as a time in nanoseconds is, and cannot be sent exactly. ' +
+    '"timestamp" is larger than 2^53 (is it in nanoseconds?), and cannot be sent exactly. ' +
       'Write it in milliseconds since 1970, or remove it to send the current time',
   )
 }

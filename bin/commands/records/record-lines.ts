@@ -32,7 +32,7 @@ export interface Format {
 export function formatOf(options: FormatOptions): Format {
   const { json, keySeparator, format } = options
   if (format === undefined) return { line: json ? jsonLine : plainLine(options) }
-  if (json || keySeparator !== undefined) throw new UsageError(`-f and ${json ? '--json' : '-k'} exclude each other: give one`)
+  if (json || keySeparator !== undefined) throw new UsageError(`-f and ${json ? '--json' : '-k'} cannot be combined: give one`)
   return { line: templateOf(format, options.null) }
 }
 

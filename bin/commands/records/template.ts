@@ -41,7 +41,7 @@ export function templateOf(template: string, nullText: string): (record: Consume
     const token = Object.hasOwn(TOKENS, name) ? TOKENS[name]! : undefined
     if (token === undefined)
       throw new UsageError(
-        `-f has ${part}: the tokens are ${Object.keys(TOKENS)
+        `-f has the unknown token ${part}: the tokens are ${Object.keys(TOKENS)
           .map(each => `%${each}`)
           .join(' ')}`,
       )

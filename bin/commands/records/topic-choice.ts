@@ -28,7 +28,7 @@ function sourceOf(text: string): string {
   if (text.includes('.*')) {
     const start = text.slice(0, text.indexOf('.*'))
     throw new UsageError(
-      `'${text}' has two meanings: write '${start}*' for all topics whose names begin with '${start}', or '^${text}' for a regular expression`,
+      `'${text}' is ambiguous: write '${start}*' for all topics whose names begin with '${start}', or '^${text}' for a regular expression`,
     )
   }
   return `^${text.replaceAll('.', '\\.').replaceAll('*', '.*')}$`

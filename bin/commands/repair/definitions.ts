@@ -5,13 +5,13 @@ import { client } from '../typed/options.ts'
 export function addWhy(ottla: Command): void {
   client(ottla.command('why <group>'))
     .description('Say why a group is stalled, and how to fix it. Changes nothing.')
-    .option('--watch <time>', 'if one poll does not tell, watch the group for at most this time', '12s')
+    .option('--watch <time>', 'if the first check is inconclusive, watch the group for at most this time', '12s')
     .action(async (id, options) => (await import('./why.ts')).why(id, options))
 }
 
 export function addRedrive(ottla: Command): void {
   client(ottla.command('redrive <topic>'))
-    .description('Send the records of a dead letter topic back to where they came from, each once. Only shows them without --execute.')
+    .description('Send the records of a dead letter topic back to their original topics, once each. Without --execute, this is a dry run.')
     .option('--error <name>', 'only records that failed with this error, as the table shows it')
     .option('--origin <topic>', 'only records that came from this topic')
     .option(
@@ -21,7 +21,7 @@ export function addRedrive(ottla: Command): void {
       [],
     )
     .option('--max <n>', 'at most this many records')
-    .option('--overwrite', 'also records that replace a newer value, or bring back a deleted key, in a compacted topic')
+    .option('--overwrite', 'also send records that replace a newer value, or bring back a deleted key, in a compacted topic')
     .option('--rate <n>', 'records per second (default: no limit)')
     .option('--execute', 'do it; after an interruption, the same command continues')
     .addHelpText(

@@ -83,9 +83,10 @@ function planText(plan: RedrivePlan, { execute, overwrite }: RedriveOptions): st
   if (kinds.length > 0) lines.push('', table(['RECORDS', 'ERROR', 'ORIGIN', 'GROUP', 'LAST', 'EXAMPLE', 'MESSAGE'], kinds.map(rowOf)))
   for (const { count, reason } of unsendable) lines.push(`${counted(count, 'record')} cannot be sent: ${reason}.`)
   lines.push(...warnings)
-  if (outdated.length > 0 && !overwrite) lines.push('Records that are left out go on waiting. To send them too, add --overwrite.')
+  if (outdated.length > 0 && !overwrite) lines.push('The skipped records stay pending. To send them too, add --overwrite.')
   if (alreadySent > 0) lines.push(`${counted(alreadySent, 'record')} ${verb(alreadySent, 'was', 'were')} sent back before.`)
-  if (selected > 0 && !execute) lines.push('Nothing was sent. To send them, add --execute. All groups that read an origin get them again.')
+  if (selected > 0 && !execute)
+    lines.push('Nothing was sent. To send them, add --execute. All groups that read the original topics get them again.')
   return `${lines.join('\n')}\n`
 }
 

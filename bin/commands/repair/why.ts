@@ -12,13 +12,13 @@ export async function why(groupId: string, options: ClientOptions & { readonly w
     withClient(connection, (env, kafka) => explainGroup(env, kafka, { groupId, watchMs, onWatching })),
   )
   if (found.group === undefined) {
-    if (found.problem !== null) throw new Error(`cannot look at group ${visible(groupId)}. ${found.problem.sentence}`)
+    if (found.problem !== null) throw new Error(`cannot inspect group ${visible(groupId)}. ${found.problem.sentence}`)
     const meant = nearestName(groupId, found.groupIds)
     const advice = meant === undefined ? 'To list the groups: ottla group list' : `Did you mean ${visible(meant)}?`
     throw new Error(`there is no group ${visible(groupId)}, or this user may not describe it. ${advice}`)
   }
   const { lags: _curve, ...group } = found.group
-  if (group.problem !== null) throw new Error(`cannot look at group ${visible(groupId)}. ${group.problem.sentence}`)
+  if (group.problem !== null) throw new Error(`cannot inspect group ${visible(groupId)}. ${group.problem.sentence}`)
   if (options.json) await printJson({ cause: group.causes[0]?.kind ?? null, ...group })
   else if (group.causes[0]?.sentence !== group.sentence) await print(`${group.sentence}\n`)
   else await print(group.causes.map(cause => textOf(cause, options)).join('\n'))

@@ -18,7 +18,7 @@ export function addSetAside(ottla: Command): void {
     .option('--uncommitted', 'also print records of transactions that were aborted, or whose end is not in the entry')
     .action(async (entry, options) => (await import('./set-aside.ts')).read(entry, options))
   command('empty [entry...]')
-    .description('Delete these entries for good, or all of them. Only shows them without --execute.')
+    .description('Permanently delete these entries, or all of them. Without --execute, this is a dry run.')
     .option('--execute', 'do it')
     .option('--json', 'print JSON, one object per line')
     .action(async (entries, options) => (await import('./set-aside.ts')).empty(entries, options))

@@ -36,7 +36,10 @@ export async function read(name: string, options: SetAsideOptions & { readonly u
         format,
       )
   }
-  if (leftOut > 0) warn(`ottla: left out ${counted(leftOut, 'record')} of transactions without a commit here. --uncommitted prints them.`)
+  if (leftOut > 0)
+    warn(
+      `ottla: left out ${counted(leftOut, 'record')} of transactions whose commit marker is not in this entry. --uncommitted prints them.`,
+    )
 }
 
 export async function empty(names: readonly string[], options: SetAsideOptions & { readonly execute?: true }): Promise<void> {
@@ -47,7 +50,7 @@ export async function empty(names: readonly string[], options: SetAsideOptions &
   if (executed) for (const { path } of entries) await realDisk().remove(path)
   if (options.json || entries.length === 0) return
   const size = sizeText(entries.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))
-  await print(executed ? `\nDeleted ${size}.\n` : `\nNothing was deleted. To delete these ${size} for good, add --execute.\n`)
+  await print(executed ? `\nDeleted ${size}.\n` : `\nNothing was deleted. To delete these ${size} permanently, add --execute.\n`)
 }
 
 async function show(entries: readonly SetAsideEntry[], { data, json }: SetAsideOptions, more: object = {}): Promise<void> {

@@ -11,13 +11,16 @@ export function startOptions(command: Command): Command {
     .option('--memory', 'keep all data in memory; it is lost when the broker stops')
     .option(
       '--max-disk <size>',
-      'limit of the data directory of each node, such as 20GB or 80%; the oldest read records are deleted for it',
+      "size limit of each node's data directory, such as 20GB or 80%; the oldest read records are deleted to stay within it",
     )
-    .option('--when-full <choice>', 'if only unread records are left in --max-disk: wait (default; writes wait) or delete (the oldest go)')
+    .option(
+      '--when-full <choice>',
+      'what to do if --max-disk is reached and all records are unread: wait (default; writes wait) or delete (the oldest records)',
+    )
     .option('--archive <address>', 'back the cluster up every 10 s, to s3://BUCKET/PREFIX or a folder')
     .option('--archive-key-file <file>', 'encrypt the archive with the key in this file, such as the output of: openssl rand -base64 32')
     .addOption(
-      new Option('--timing <choice>', 'kafka: replace a dead broker as late as Kafka does, after about 9 s (default: quick)').choices([
+      new Option('--timing <choice>', 'kafka: fail over as slowly as Kafka does, after about 9 s (default: quick)').choices([
         'quick',
         'kafka',
       ]),
@@ -52,11 +55,11 @@ export function startOptions(command: Command): Command {
       '--cluster-secret-file <file>',
       'file with the secret by which the nodes authenticate each other; its content must be the same on each machine',
     )
-    .option('--tls', 'serve clients over TLS, with a certificate that the node makes; prints the file with its authority, for the clients')
+    .option('--tls', 'serve clients over TLS, with a generated certificate; prints the path of the CA file for clients')
     .option('--http <[host:]port>', 'serve metrics for Prometheus and health checks; with -n, each node at the next port')
     .option(
       '--control <[host:]port>',
-      'for tests: keep all data in memory, and serve an HTTP API that causes faults and shows what clients asked',
+      "for tests: keep all data in memory, and serve an HTTP API that causes faults and shows the clients' requests",
     )
     .option('--schema-registry <[host:]port>', "also serve clients of Confluent's Schema Registry; 8081 is their default port")
     .option('--console <[host:]port>', 'serve the console for browsers there, or `off` (default: a free port of this machine near 8090)')
@@ -76,7 +79,10 @@ export function addStart(ottla: Command, forked: readonly ChildProcess[]): void 
     .description('Start a broker in this terminal, or with -n a cluster on this machine. Ctrl-C stops it.')
     .addOption(logLevel())
     .addOption(
-      new Option('--for-tests', 'for a test runner: as `ottla run`, but print the addresses as JSON, and end with standard input').implies({
+      new Option(
+        '--for-tests',
+        'for a test runner: as `ottla run`, but print the addresses as JSON, and exit when standard input closes',
+      ).implies({
         logLevel: 'error',
       }),
     )

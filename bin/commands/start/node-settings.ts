@@ -95,7 +95,7 @@ export async function givenSettings(options: {
   for (const [key, { line, isLatin1 }] of file) {
     if (isLatin1)
       remark(
-        `${options.config} line ${line}${isPropertyName(key) ? ` (${key})` : ''} is not UTF-8: it is read as Latin-1, as Kafka does. Better save the file as UTF-8`,
+        `${options.config} line ${line}${isPropertyName(key) ? ` (${key})` : ''} is not UTF-8: it is read as Latin-1, as Kafka does. Save the file as UTF-8`,
       )
   }
   const placeOf = (key: string): string | undefined => {
@@ -118,7 +118,7 @@ export async function givenSettings(options: {
     onUnknownKey(key, sentence) {
       if (key in typed) throw new UsageError(sentence)
       const isStray = !isPropertyName(key) && /^=*$/.test(file.get(key)?.value ?? 'none')
-      remark(`${placeOf(key) ?? options.config}: ${isStray ? 'it is no key=value, and is ignored' : sentence}`)
+      remark(`${placeOf(key) ?? options.config}: ${isStray ? 'it is not key=value, and is ignored' : sentence}`)
     },
     located(error) {
       const place = error instanceof Error && error.name === 'ConfigError' ? placeOf((error as Error & { key: string }).key) : undefined

@@ -29,7 +29,7 @@ export function placeOf(options: PlaceOptions, given: Readonly<Record<string, st
   const { nodeId, controllerQuorumVoters: voters, join, roles, host, internalPort, clusterSecretFile } = options
   if (voters !== undefined && join !== undefined)
     throw new UsageError(
-      '--controller-quorum-voters and --join exclude each other: give one.\nUse --controller-quorum-voters for a node that votes, and --join for a broker that joins.',
+      '--controller-quorum-voters and --join cannot be combined: give one.\nUse --controller-quorum-voters for a node that votes, and --join for a broker that joins.',
     )
   const place: Record<string, string> = {}
   if (nodeId !== undefined) place['node.id'] = String(whole('--node-id', nodeId, 0, 2_147_483_647))

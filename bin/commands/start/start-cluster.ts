@@ -55,7 +55,7 @@ export async function startCluster(typed: StartOptions, brokerCount: number, for
   const options = withEnvironment(typed, given)
   const own = OWN_KEYS.find(key => given.config[key] !== undefined || [...byNode.values()].flat().some(text => text.startsWith(`${key}=`)))
   if (own !== undefined)
-    throw new UsageError(`start -n sets ${own} of each node itself: leave it out. To start a single node with it: ottla start -X ${own}=…`)
+    throw new UsageError(`start -n sets ${own} for each node: leave it out. To start a single node with it: ottla start -X ${own}=…`)
   refuseOverbooking(given.config['disk.budget'], nodeCount)
   const port = options.port === undefined ? DEFAULT_PORT : whole('--port', options.port, 0, 65_535)
   const directory = resolve(dataDirectory(options.data, given.config))
@@ -131,7 +131,7 @@ export async function startCluster(typed: StartOptions, brokerCount: number, for
     if (breakable && found === undefined) rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
     // Nodes that died earlier were reported at that time.
     for (const { id, ended } of stopped.filter(({ state }) => state === 'failed')) {
-      say(`Node ${id} ended ${ended}, not in order: its next start recovers as after a crash.`)
+      say(`Node ${id} ended ${ended}, without a clean shutdown: its next start recovers as after a crash.`)
       process.exitCode = 1
     }
   }
@@ -153,7 +153,7 @@ function refuseOverbooking(budget: string | undefined, nodeCount: number): void 
   const part = parsePartOfDisk(budget?.trim() ?? '')
   if (part === undefined || !('share' in part) || part.share * nodeCount <= 1) return
   throw new UsageError(
-    `--max-disk ${budget} counts for each of the ${nodeCount} nodes, and they share one disk: give at most ${Math.floor(100 / nodeCount)}%`,
+    `--max-disk ${budget} applies to each of the ${nodeCount} nodes, and they share one disk: give at most ${Math.floor(100 / nodeCount)}%`,
   )
 }
 

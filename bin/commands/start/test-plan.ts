@@ -42,7 +42,7 @@ export async function planOf(typed: StartOptions, purpose: Purpose): Promise<Tes
   const from = typed.from === undefined ? undefined : await snapshotIn(typed.from)
   const nodes = typed.nodes === undefined ? (from?.nodes ?? 1) : whole('-n', typed.nodes, 1, MOST_NODES)
   if (from !== undefined && nodes !== from.nodes) throw new UsageError(`the snapshot has ${from.nodes} nodes: leave out -n`)
-  if (from !== undefined && typed.nodeId !== undefined) throw new UsageError('the snapshot has the ids of its nodes: leave out --node-id')
+  if (from !== undefined && typed.nodeId !== undefined) throw new UsageError('the snapshot determines the node ids: leave out --node-id')
   const firstId = from === undefined ? whole('--node-id', typed.nodeId ?? '1', 0, 1_000_000) : Math.min(...from.state.disks.keys())
   const { all, byNode } = splitByNode(typed.set, nodes, firstId)
   const environment = Object.fromEntries(Object.entries(process.env).filter(([name]) => IS_SETTING[purpose](name)))

@@ -15,7 +15,7 @@ export function addCluster(ottla: Command): void {
     .option('--interval-ms <n>', 'time between two updates in milliseconds', '500')
     .action(async options => (await import('./watch.ts')).watch(options))
   client(cluster.command('upgrade'))
-    .description('Switch to the formats of a newer release after all nodes run it. Only shows the changes without --execute.')
+    .description('Switch to the formats of a newer release after all nodes run it. Without --execute, this is a dry run.')
     .option('--execute', 'make the change; after it no node can return to the previous release')
     .action(async options => (await import('../quorum/upgrade.ts')).upgrade(options))
 }

@@ -69,7 +69,7 @@ const COLOURS = { critical: RED, warning: YELLOW, ok: GREEN }
 /** Colours of the lines that are neither concerns nor events. */
 const PAINTS: readonly (readonly [RegExp, number])[] = [
   [/^(NODE|TOPIC|LATELY)\b/, BOLD],
-  [/^ *\d+ .* (down|silent|stalled) |^The cluster (does not answer|cannot tell)/, RED],
+  [/^ *\d+ .* (down|silent|stalled) |^The cluster (does not respond|cannot tell)/, RED],
   [/^ *\d+ .* demoted |^Quorum: not known/, YELLOW],
   [/^All replicas are in sync/, GREEN],
   [/^q or Ctrl-C/, DIM],

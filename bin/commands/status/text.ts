@@ -66,7 +66,8 @@ const NOT_WHOLE: Readonly<Record<string, string>> = { unknown: 'state unknown, b
 function archiveLine({ archive }: ClusterStatus): string {
   if (archive === undefined) return ''
   const { address, wholeAgeMs, wholeness, missingRecords, missingBytes } = archive
-  const whole = wholeAgeMs === null ? (NOT_WHOLE[wholeness] ?? 'no whole restore point yet') : `whole up to ${duration(wholeAgeMs)} ago`
+  const whole =
+    wholeAgeMs === null ? (NOT_WHOLE[wholeness] ?? 'no complete restore point yet') : `complete up to ${duration(wholeAgeMs)} ago`
   const missing = `${counted(missingRecords, 'newer record')} (${sizeText(missingBytes)}) missing`
   return `Archive: ${visible(address)}, ${whole}${missingRecords === 0 || wholeness === 'unknown' ? '' : `, ${missing}`}\n`
 }
@@ -119,7 +120,7 @@ function rateText(perSecond: number | undefined): string {
 function concernLines({ topics, concerns, underReplicated }: ClusterStatus): string[] {
   const has = (wanted: string) => concerns.some(({ kind }) => kind === wanted)
   const lines = concerns.map(concernText)
-  if (has('no-quorum')) return [...lines, 'Leaders and replicas in sync are shown as they were agreed on last.']
+  if (has('no-quorum')) return [...lines, 'Leaders and in-sync replicas are shown as of the last committed metadata.']
   if (has('partitions') || concerns.some(isStall) || topics.length === 0) return lines
   return [`All replicas are in sync${underReplicated.length === 0 ? '' : ', except on demoted brokers'}.`, ...lines]
 }

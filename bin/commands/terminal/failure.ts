@@ -19,7 +19,7 @@ export class ToolError extends Error {}
 export function whole(option: string, text: string, least: number, most = Number.MAX_SAFE_INTEGER): number {
   const value = Number(text)
   if (!/^-?\d+$/.test(text) || value < least || value > most) {
-    const range = most === Number.MAX_SAFE_INTEGER ? `from ${least} on` : `from ${least} to ${most}`
+    const range = most === Number.MAX_SAFE_INTEGER ? `of ${least} or more` : `from ${least} to ${most}`
     throw new UsageError(`${option} is '${text}': expected a whole number ${range}`)
   }
   return value
@@ -83,8 +83,7 @@ const CONNECTION: Readonly<Record<string, string>> = {
   ENETUNREACH: 'the network cannot be reached',
 }
 
-const TLS_ADVICE =
-  'To trust the authority of its certificate: --tls-ca FILE. For other settings, such as a certificate of your own: --command-config FILE'
+const TLS_ADVICE = "To trust the broker's CA: --tls-ca FILE. For other settings, such as a certificate of your own: --command-config FILE"
 
 interface Coded extends Error {
   /** Exit code of a process whose end this error reports. */
@@ -127,13 +126,13 @@ const HTTP = /^listen for HTTP on /
 /** Without the name of an option, because several have a port for HTTP: --http, --control, --schema-registry, and --port of some commands. */
 const LOCAL_HTTP: Readonly<Record<string, string>> = {
   EADDRINUSE: 'Another process uses this port. Choose another one, or 0 for any free one.',
-  EACCES: 'This user may not use this port. Choose one from 1024 on.',
+  EACCES: 'This user may not use this port. Choose port 1024 or higher.',
 }
 
 const LOCAL: Readonly<Record<string, string>> = {
   EADDRINUSE:
     'Another process uses this port, perhaps a broker that is already running. Choose another port with --port N, or any free one with --port 0.',
-  EACCES: 'This user has no permission for it. Choose another --port (from 1024 on) or another --data directory.',
+  EACCES: 'Permission denied. Choose another --port (1024 or higher) or another --data directory.',
   ELOCKED:
     'Another process uses this data directory, perhaps a broker that is already running. Stop it, or choose another directory with --data DIR.',
   ECORRUPT: 'The data directory is damaged. Make a copy of it before you try anything else.',

@@ -27,7 +27,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Readonly<Record<string, str
     transaction: 'show and abort transactions',
     'schema-registry': "serve clients of Confluent's Schema Registry",
   },
-  'Find and repair trouble:': {
+  'Find and fix problems:': {
     cluster: 'show or watch the cluster; upgrade its formats',
     console: 'show any Kafka cluster in a browser',
     why: 'say why a group is stalled',

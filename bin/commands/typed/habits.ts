@@ -149,7 +149,7 @@ function translated(ottla: Command, args: readonly string[]): string | undefined
   }
   if (foreignCount === 0) return undefined
   if (command.commands.length > 0 || plain.some(word => word.startsWith('--'))) return KAFKAS_TOOL[name]
-  return `Here it is: ${[...path, ...plain, ...withoutRepeats(given)].map(shellQuoted).join(' ')}`
+  return `In Ottla, use: ${[...path, ...plain, ...withoutRepeats(given)].map(shellQuoted).join(' ')}`
 }
 
 /** `group lag` describes all groups. */

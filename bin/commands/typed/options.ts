@@ -22,7 +22,7 @@ export function connecting(command: Command): Command {
         'addresses of brokers (default: the cluster that `start -n` runs in ./ottla-data, else localhost:9092)',
       ).env('OTTLA_BOOTSTRAP_SERVER'),
     )
-    .option('--tls-ca <file>', 'connect with TLS, and trust the authority whose certificate this PEM file has')
+    .option('--tls-ca <file>', 'connect with TLS, and trust the CA certificate in this PEM file')
     .option('--command-config <file>', "how to connect, in Java's client properties: security.protocol, ssl.truststore.location and so on")
     .option('--json', 'print JSON, one object per line')
 }

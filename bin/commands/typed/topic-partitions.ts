@@ -35,7 +35,7 @@ export async function findPartitions(admin: Admin, chosen: readonly ChosenPartit
   return described.flatMap(({ name, partitions }, i) => {
     const wanted = chosen[i]!.partitions ?? partitions.map(({ partition }) => partition)
     const missing = wanted.find(partition => partition >= partitions.length)
-    if (missing !== undefined) throw new Error(`${name} has no partition ${missing}: it has ${partitions.length}, counted from 0`)
+    if (missing !== undefined) throw new Error(`${name} has no partition ${missing}: it has ${partitions.length}, numbered from 0`)
     return wanted.map(partition => ({ topic: name, partition }))
   })
 }

@@ -68,8 +68,8 @@ export function readClusterFile(directory: string): ClusterFile | undefined {
   const found = parsed(text)
   if (found?.format === 1 && Array.isArray(found.nodes) && typeof found.clusterId === 'string') return found
   if (typeof found?.format === 'number' && found.format > 1)
-    throw new Error(`${path} was written by a newer Ottla (format ${found.format}, known here: 1). Start that version.`)
-  throw new Error(`${path} is damaged. Restore it from a copy. The data of the nodes is in other files and is not affected.`)
+    throw new Error(`${path} was written by a newer Ottla (format ${found.format}; this release supports 1). Start that version.`)
+  throw new Error(`${path} is damaged. Restore it from a backup. The data of the nodes is in other files and is not affected.`)
 }
 
 function parsed(text: string): ClusterFile | undefined {
@@ -141,24 +141,24 @@ export function openDirectory(directory: string, nodeCount: number): ClusterFile
   const names = namesIn(directory)
   if (SINGLE_NODE.some(name => names.includes(name)))
     throw new WrongDirectory(
-      `${directory} holds the data of a single node, which cannot become a cluster of ${nodeCount}.\nTo start it (keep --data, if you gave it): ottla start. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
+      `${directory} holds the data of a single node, which cannot become a cluster of ${nodeCount}.\nTo start it (keep --data, if you gave it): ottla start. Or use another directory: ottla start -n ${nodeCount} --data DIR`,
     )
   const file = readClusterFile(directory)
   if (file !== undefined && file.nodes.length !== nodeCount)
     throw new WrongDirectory(
-      `${directory} holds a cluster of ${file.nodes.length} nodes, not of ${nodeCount}.\nTo start it (keep --data, if you gave it): ottla start -n ${file.nodes.length}. Or name another directory: ottla start -n ${nodeCount} --data DIR`,
+      `${directory} holds a cluster of ${file.nodes.length} nodes, not of ${nodeCount}.\nTo start it (keep --data, if you gave it): ottla start -n ${file.nodes.length}. Or use another directory: ottla start -n ${nodeCount} --data DIR`,
     )
   if (file === undefined && names.includes('unfinished-restore'))
     throw new WrongDirectory(`${directory} holds a restore that has not finished. Wait for it, or run \`ottla restore\` again.`)
   const foreign = names.filter(name => !OURS.test(name) && !NEUTRAL.test(name))
   if (file === undefined && foreign.length > 0)
     throw new WrongDirectory(
-      `${directory} holds files that are not Ottla's (${foreign.slice(0, 5).join(', ')}). Name an empty directory: ottla start -n ${nodeCount} --data DIR`,
+      `${directory} holds files that are not Ottla's (${foreign.slice(0, 5).join(', ')}). Use an empty directory: ottla start -n ${nodeCount} --data DIR`,
     )
   const node = names.find(name => name.startsWith('node-'))
   if (file === undefined && node !== undefined)
     throw new WrongDirectory(
-      `${directory} holds ${node}, but no ${NAME} that says which cluster it belongs to. Restore ${NAME} from a copy, or name an empty directory with --data DIR`,
+      `${directory} holds ${node}, but no ${NAME} that says which cluster it belongs to. Restore ${NAME} from a backup, or use an empty directory with --data DIR`,
     )
   makeDirectory(directory)
   return file
@@ -177,7 +177,7 @@ function makeDirectory(directory: string): void {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
     throw new WrongDirectory(
-      `${directory} cannot be created: its file system does not allow new directories. Name another directory with --data DIR`,
+      `${directory} cannot be created: its file system does not allow new directories. Use another directory with --data DIR`,
     )
   }
 }
@@ -190,7 +190,7 @@ function namesIn(directory: string): string[] {
       case 'ENOENT':
         return []
       case 'ENOTDIR':
-        throw new WrongDirectory(`${directory} is a file, not a directory. Name a directory for the data with --data DIR`)
+        throw new WrongDirectory(`${directory} is a file, not a directory. Specify a directory for the data with --data DIR`)
       default:
         throw error
     }
@@ -206,7 +206,7 @@ export function refuseCluster(directory: string): void {
   if (file === undefined) return
   const count = file.nodes.length
   throw new WrongDirectory(
-    `${directory} holds a cluster of ${count} nodes, not a single node.\nTo start it (keep --data, if you gave it): ottla start -n ${count}. Or name another directory: ottla start --data DIR`,
+    `${directory} holds a cluster of ${count} nodes, not a single node.\nTo start it (keep --data, if you gave it): ottla start -n ${count}. Or use another directory: ottla start --data DIR`,
   )
 }
 
@@ -215,7 +215,7 @@ export function clearUnformed(directory: string, file: ClusterFile): void {
   for (const { id } of file.nodes) {
     const path = nodeDirectory(directory, id)
     if (existsSync(join(path, 'vote')) || existsSync(join(path, 'logs')))
-      throw new Error(`${path} holds data, although ${NAME} says that no node was started there. Restore ${NAME} from a copy.`)
+      throw new Error(`${path} holds data, although ${NAME} says that no node was started there. Restore ${NAME} from a backup.`)
     rmSync(path, { recursive: true, force: true })
   }
 }

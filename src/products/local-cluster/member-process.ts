@@ -49,7 +49,7 @@ export class MemberProcess {
       // The system created no process, for example because of too little memory or too many processes.
       if (this.#child.pid !== undefined) return
       setImmediate(() => {
-        this.ended = 'before it began: the system gave it no process'
+        this.ended = 'before it started: the system could not create a process'
         this.#become('failed')
         resolve()
       })

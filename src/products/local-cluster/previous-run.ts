@@ -18,7 +18,7 @@ export async function refuseRunning(directory: string, found: ClusterFile | unde
     if (Date.now() > deadline) {
       const pids = left.map(({ pid }) => pid).join(' ')
       throw new Error(
-        `${counted(left.length, 'node')} of the previous run did not end (pid ${pids}); perhaps paused. To end them: kill -9 ${pids}`,
+        `${counted(left.length, 'node')} of the previous run did not exit (pid ${pids}); perhaps paused. To kill them: kill -9 ${pids}`,
       )
     }
     await new Promise(resolve => setTimeout(resolve, 20))

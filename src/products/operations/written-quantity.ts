@@ -30,7 +30,7 @@ export function durationMs(text: string): number | undefined {
   // After hours or before seconds, as in 1H30M, the letter can only mean minutes.
   if (count !== undefined && !/H[\d.]+M|M[\d.]+S/i.test(text))
     throw new RangeError(
-      `'${text}' has two meanings: write ${count}m for minutes, or days for months, such as ${Math.round(Number(count) * 30)}d`,
+      `'${text}' is ambiguous: write ${count}m for minutes, or days for months, such as ${Math.round(Number(count) * 30)}d`,
     )
   return safe(Math.round(parts.reduce((sum, [, amount, unit]) => sum + Number(amount) * MS[unit!.toLowerCase()]!, 0)))
 }
@@ -42,7 +42,7 @@ export function durationMs(text: string): number | undefined {
 export function sizeBytes(text: string): number | undefined {
   const [, count, letter] = /^(\d+(?:\.\d+)?) ?([KMGT])$/.exec(text.toUpperCase()) ?? []
   if (letter === undefined) return parseSize(text)
-  throw new RangeError(`'${text}' has two meanings: write ${count}${letter}B (powers of 1000) or ${count}${letter}iB (powers of 1024)`)
+  throw new RangeError(`'${text}' is ambiguous: write ${count}${letter}B (powers of 1000) or ${count}${letter}iB (powers of 1024)`)
 }
 
 const TIME_KEY_MS: readonly (readonly [ending: string, unitMs: number])[] = [
@@ -63,7 +63,7 @@ export function plainValue(key: string, value: string): string {
   const unitMs = TIME_KEY_MS.find(([ending]) => key.endsWith(ending))?.[1]
   const ms = unitMs === undefined ? undefined : durationMs(text)
   if (ms === undefined) return value
-  if (ms % unitMs! !== 0) throw new RangeError(`${key} is '${text}': it takes whole ${key.slice(key.lastIndexOf('.') + 1)}`)
+  if (ms % unitMs! !== 0) throw new RangeError(`${key} is '${text}': expected whole ${key.slice(key.lastIndexOf('.') + 1)}`)
   return String(ms / unitMs!)
 }
 

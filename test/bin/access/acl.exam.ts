@@ -18,7 +18,7 @@ test('ACLs are added, listed by user and by resource, and removed', { timeout: 1
     expect(await run('acl', 'list', '--topic', 'orders-1')).toBe(
       'USER OPERATION ON FROM\n* may not write topic * 10.0.0.9\nalice may read topic orders-* anywhere',
     )
-    expect(await run('acl', 'add', 'alice', '--allow', 'write', '--group', 'billing')).toContain('there is no write on a group')
+    expect(await run('acl', 'add', 'alice', '--allow', 'write', '--group', 'billing')).toContain('write is not an operation on a group')
     expect(await run('acl', 'remove')).toContain('exit 2')
     await run('acl', 'remove', 'alice')
     await run('acl', 'add', 'system:serviceaccount:shop', '--deny', 'write', '--topic', 'audit')

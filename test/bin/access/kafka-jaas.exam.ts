@@ -81,5 +81,5 @@ test("a node lets the users of the file in, and Kafka's tools log in with its se
 test.each(['users', 'users.file'])('the users of the file do not log in where %s names others', key => {
   const content = 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="old"; };'
   const { config, remarks } = jaasSettings(naming(saved('jaas.conf', content)), { [key]: 'admin:new' })
-  expect([config, remarks]).toEqual([{}, [expect.stringContaining(`has no effect, because ${key} names the users`)]])
+  expect([config, remarks]).toEqual([{}, [expect.stringContaining(`has no effect, because ${key} defines the users`)]])
 })

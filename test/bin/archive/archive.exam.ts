@@ -21,7 +21,7 @@ test('a node fills its archive, and the commands show, check and tidy it', { tim
       for (const topic of ['orders', 'private']) await ottla(['produce', topic, ...broker], { stdin: 'a\nb\n' })
       const status = async () => (await ottla(['cluster', 'status', ...broker])).out
       // The line has no more words when no record is missing.
-      await vi.waitFor(async () => expect(await status()).toMatch(/^Archive: .*, whole up to \d+ \w+ ago$/m), { timeout: 60_000 })
+      await vi.waitFor(async () => expect(await status()).toMatch(/^Archive: .*, complete up to \d+ \w+ ago$/m), { timeout: 60_000 })
       expect(await (await fetch(`${ready.nodes[0]!.http}/metrics`)).text()).toContain('ottla_archive_missing_records 0')
       expect((await archive('remove-topic', 'private')).out).toContain('would no longer be backed up')
       expect((await archive('remove-topic', 'private', '--execute')).out).toContain('Removed the records of private')

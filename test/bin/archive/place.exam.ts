@@ -31,8 +31,8 @@ test('a mistaken address is refused before anything is written, wherever it is g
     [startIn(folder, '-X', 'archive.address=~/backups'), 'only a shell'],
     [startIn(folder, '--config', file), 'line 1: '],
     [startIn(folder), 'OTTLA_ARCHIVE_ADDRESS: ', { OTTLA_ARCHIVE_ADDRESS: '"s3://backups/shop"' }],
-    [startIn(folder, '--archive', join(folder, 'data/backups')), 'in the data directory'],
-    [startIn(folder, '-n', '3', '--archive', join(folder, 'data/backups')), 'in the data directory'],
+    [startIn(folder, '--archive', join(folder, 'data/backups')), 'inside the data directory'],
+    [startIn(folder, '-n', '3', '--archive', join(folder, 'data/backups')), 'inside the data directory'],
     [['archive', 'status', '~/backups'], 'only a shell'],
     [['restore', 'nas:/export', '--data', join(folder, 'data'), '--execute'], 'another machine'],
   ]
@@ -41,7 +41,7 @@ test('a mistaken address is refused before anything is written, wherever it is g
     expect([code === 0, err]).toEqual([false, expect.stringContaining(cause)])
   }
   const dataDirectory = join(folder, 'data')
-  await expect(startNode({ dataDirectory, config: { 'archive.address': dataDirectory } })).rejects.toThrow('in the data directory')
+  await expect(startNode({ dataDirectory, config: { 'archive.address': dataDirectory } })).rejects.toThrow('inside the data directory')
   expect(readdirSync(folder)).toEqual([])
 })
 

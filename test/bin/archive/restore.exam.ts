@@ -30,7 +30,7 @@ test('a topic comes back into its cluster, and the whole cluster into three node
   })
 
   const into = ['restore', archive, '--data', dataDirectory, '-n', '3', '-t', 'orders']
-  expect(await ottla(into)).toMatchObject({ code: 1, err: expect.stringMatching(/is encrypted with the key \w+\. Name its file/) })
+  expect(await ottla(into)).toMatchObject({ code: 1, err: expect.stringMatching(/is encrypted with the key \w+\. Pass the key file/) })
   expect((await ottla([...into, ...KEY])).out).toMatch(/^Would restore .*1 user: alice.*Nothing was changed/s)
   expect((await ottla([...into, ...KEY, '--execute'])).out).toContain('To start the new cluster: ottla start --data')
   await whileServing<Ready>(['start', '--data', dataDirectory, '-n', '3', '-p', '0', '--json'], async ({ bootstrap }) => {
@@ -74,7 +74,7 @@ test('an address without a backup has an exit code of its own', async () => {
 })
 
 test.each([
-  [[], 'say where to restore'],
+  [[], 'specify where to restore'],
   [['--data', 'again', '-b', 'localhost:1'], 'give one of the two'],
   [['--data', 'again', '--at', '1700000000'], 'expected a time such as'],
 ])('restore %j is wrong usage', async (args, message) => {

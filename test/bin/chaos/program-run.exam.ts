@@ -50,11 +50,11 @@ describe('wrong usage is refused before anything runs', () => {
     [TOPICS, 'give the command after --'],
     [['--out', 'invoices', ...touch], 'name the input'],
     [['--in', 'orders', ...touch], 'name the result'],
-    [['--in', '--out', 'invoices', ...touch], '--in lacks its value'],
+    [['--in', '--out', 'invoices', ...touch], '--in needs a value'],
     [['--in', 'a,b', '--out', 'c', ...touch], 'repeat --in for more topics'],
     [['--in', 'a', '--out', 'a', ...touch], 'each input would be its own result'],
     [[...TOPICS, '--only', 'kill-while-writting', ...touch], 'Did you mean kill-while-writing?'],
-    [[...TOPICS, '--port', '9092', '--copies', '2', ...touch], '--port and --copies do not go together'],
+    [[...TOPICS, '--port', '9092', '--copies', '2', ...touch], '--port and --copies cannot be combined'],
     [[...TOPICS, '--jobs', '2', '--proxy', 'DB=6399', ...touch], 'would share the server of --proxy'],
     [[...TOPICS, '--proxy', 'redis://localhost:6399', ...touch], '--proxy: expected a variable and an address'],
     [[...TOPICS, '--jobs', '2', '--reset', 'true', ...touch], '--jobs cannot be used'],
@@ -154,7 +154,7 @@ test.skipIf(!has('python3', '-V'))("the reference's command for --encode serves 
 })
 
 test.for([
-  ['echo no such module >&2; exit 3', 'has ended with exit code 3 before its input has. It printed: no such module'],
+  ['echo no such module >&2; exit 3', 'exited with exit code 3 before the end of its input. It printed: no such module'],
   ['read line; echo ready; cat', "has printed 'ready': expected a record"],
 ] as const)('--encode %j is named, and gives no verdict', SLOW, async ([command, message]) => {
   expect(await run([...TOPICS, '--encode', command, '--', 'true'])).toMatchObject({ code: 5, err: expect.stringContaining(message) })

@@ -34,7 +34,7 @@ test.each([
   ['orders,0,1\n\norders,1,1.23E+11', "line 3: the offset is '1.23E+11'"],
   ['orders;0;1.234', "line 1: the offset is '1.234'"],
   ['orders,0,-1', "the offset is '-1'"],
-  ['orders,0,1\norders,1,1,234', 'line 2 has other columns than line 1'],
+  ['orders,0,1\norders,1,1,234', 'line 2 has different columns from line 1'],
   ['orders,0,1\norders,0,2', 'line 2: orders-0 has another offset in an earlier line'],
 ])('%j is refused', (text, reason) => {
   expect(() => parse(text)).toThrow(reason)

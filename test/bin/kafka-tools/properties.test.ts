@@ -20,7 +20,9 @@ test('lines without meaning are named in one remark, without their values', asyn
   )
   expect(await clientProperties(file, {}, ['group.id'])).toEqual({ known: { 'group.id': 'billing' }, security: {} })
   expect(stderr.mock.calls).toEqual([
-    [`${file}: without effect here: acks, basic.auth.user.info, schema.registry.ssl.key.password, lines that are no properties\n`],
+    [
+      `${file}: these properties have no effect in Ottla: acks, basic.auth.user.info, schema.registry.ssl.key.password, lines that are not properties\n`,
+    ],
   ])
 })
 

@@ -56,8 +56,8 @@ describe('a plan against the cluster', () => {
 
   test.each<[[string, number, number[]], string]>([
     [['bills', 0, [1]], 'there is no topic bills'],
-    [['orders', 2, [1]], 'orders has no partition 2: it has 2, counted from 0'],
-    [['orders', 0, [1, 4]], 'there is no broker 4, which partition 0 of orders names'],
+    [['orders', 2, [1]], 'orders has no partition 2: it has 2, numbered from 0'],
+    [['orders', 0, [1, 4]], 'there is no broker 4, to which partition 0 of orders is assigned'],
     [['orders', 0, []], 'partition 0 of orders would have no replicas'],
     [['orders', 0, [3, 3]], 'partition 0 of orders would have two replicas on one broker'],
     [['orders', 1, [2]], 'partition 1 of orders is listed twice'],

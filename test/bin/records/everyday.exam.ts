@@ -35,7 +35,7 @@ test('a pattern stands for all topics whose names it matches', async () => {
   expect(await read(`*${stem}*`)).toBe('abx')
   const { code, err } = await ottla(broker.at('consume', `${stem}.*`))
   expect(code).toBe(2)
-  expect(err).toContain(`'${stem}.*' has two meanings`)
+  expect(err).toContain(`'${stem}.*' is ambiguous`)
 })
 
 test('a group reads all topics of a pattern, and --idle ends it', async () => {

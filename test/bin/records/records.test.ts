@@ -34,15 +34,15 @@ describe('records as JSON', () => {
     ['{"value": "v"', /not JSON/],
     ['[1]', /expected an object/],
     ['{"key": "k"}', /"value" is missing; for a tombstone write "value": null/],
-    ['{"Key":"a","value":"b"}', '"Key" is not a member of a record. Did you mean "key"?'],
-    ['{"value":"c","header":[["a","b"]]}', '"header" is not a member of a record. Did you mean "headers"?'],
-    ['{"id":1}', '"id" is not a member of a record. A record has value, key, headers, partition, timestamp'],
+    ['{"Key":"a","value":"b"}', '"Key" is not a field of a record. Did you mean "key"?'],
+    ['{"value":"c","header":[["a","b"]]}', '"header" is not a field of a record. Did you mean "headers"?'],
+    ['{"id":1}', '"id" is not a field of a record. A record has value, key, headers, partition, timestamp'],
     ['{"value": {"base64": "no, text!"}}', /"base64" of "value" has characters that are not Base64/],
     ['{"value": 5}', /"value" must be a string, null or/],
     ['{"value": null, "headers": [["a"]]}', /each header must be/],
     ['{"value": null, "partition": -1}', /"partition" must be a whole number/],
     ['{"value": null, "timestamp": 1.5}', '"timestamp" must be a whole number of milliseconds'],
-    ['{"value": null, "timestamp": 1700000000000000000}', /beyond 2\^53.*Write it in milliseconds since 1970, or remove it/],
+    ['{"value": null, "timestamp": 1700000000000000000}', /larger than 2\^53.*Write it in milliseconds since 1970, or remove it/],
   ])('%s is refused with the reason', (line, reason) => {
     expect(() => parseJsonRecord(line)).toThrow(reason)
   })

@@ -13,7 +13,7 @@ test('why names the cause first, and the command that it prints repairs it', SLO
   const name = newName('billing')
   await (await play(CASES['a position before the first record']!, broker.bootstrap, name))()
   const text = await done(['why', name])
-  expect(text).toMatch(new RegExp(`^Group ${name} has its position before the first record of ${name}-0`))
+  expect(text).toMatch(new RegExp(`^Group ${name} has an offset before the first record of ${name}-0`))
   await done(/^ +ottla (.*) -b \S+ --execute$/m.exec(text)![1]!.split(' ').concat('--execute'))
   expect(jsonLines(await done(['why', name, '--json']))).toMatchObject([{ cause: 'no-member', lag: 1, partitions: [{ offset: 2 }] }])
   expect(refused(await ottla(at('why', `${name}x`)))).toContain(`Did you mean ${name}?`)

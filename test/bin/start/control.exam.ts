@@ -47,7 +47,7 @@ test('a cluster begins with the snapshot of another one', async () => {
     })
     writeFileSync(file, 'hello')
     const { code, err } = await ottla(['start', '--control', '0', '--from', file])
-    expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(`--from: ${file} is no snapshot of Ottla`) })
+    expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(`--from: ${file} is not an Ottla snapshot`) })
   } finally {
     rmSync(folder, { recursive: true })
   }
@@ -65,7 +65,7 @@ test.each([
   [['--control', '0', '--http', '0'], '--control serves no metrics: leave out --http'],
   [['--control', '0', '--data', '/nowhere'], '--control is for tests, and keeps all data in memory: leave out --data'],
   [['--control', 'x:y'], "--control is 'x:y': expected a port, or HOST:PORT"],
-  [['--from', 'seed'], '--from goes with --control'],
+  [['--from', 'seed'], '--from requires --control'],
   [['--control', '0', '--join', 'a:1'], '--join is for a cluster of several processes'],
 ])('%j is refused with the reason', async (args, message) => {
   const { code, err } = await ottla(['start', ...args])

@@ -59,7 +59,7 @@ describe('a data directory', () => {
       () => writeClusterFile(folder, { ...FILE, nodes: FILE.nodes.slice(0, 2) }),
       /cluster of 2 nodes, not of 3\.\n.*ottla start -n 2/,
     ],
-    ['of a single node', () => mkdirSync(join(folder, 'meta')), /single node.*\n.*ottla start\. Or name another directory/],
+    ['of a single node', () => mkdirSync(join(folder, 'meta')), /single node.*\n.*ottla start\. Or use another directory/],
     ['with files of others', () => writeFileSync(join(folder, 'thesis.txt'), ''), /not Ottla's \(thesis\.txt\)/],
     ['with nodes, but without cluster.json', () => mkdirSync(join(folder, 'node-1')), /holds node-1, but no cluster\.json.*--data DIR/],
   ])('%s is refused, with advice', (_what, make, message) => {
@@ -70,7 +70,7 @@ describe('a data directory', () => {
 
   test('is refused if its cluster.json is damaged or from a newer release', () => {
     writeFileSync(join(folder, 'cluster.json'), '{"format":1')
-    expect(() => readClusterFile(folder)).toThrow(/is damaged\. Restore it from a copy/)
+    expect(() => readClusterFile(folder)).toThrow(/is damaged\. Restore it from a backup/)
     writeFileSync(join(folder, 'cluster.json'), '{"format":2}')
     expect(() => readClusterFile(folder)).toThrow(/written by a newer Ottla \(format 2/)
   })
@@ -221,7 +221,7 @@ describe('one node of a cluster on several machines', () => {
 
   test.each<[Parameters<typeof placeOf>[0], Record<string, string>, RegExp]>([
     [{ join: 'one:10092' }, {}, /this node needs an id: give --node-id N/],
-    [{ nodeId: '1', join: 'a:1', controllerQuorumVoters: '1@a:1' }, {}, /exclude each other: give one/],
+    [{ nodeId: '1', join: 'a:1', controllerQuorumVoters: '1@a:1' }, {}, /cannot be combined: give one/],
     [{ nodeId: 'one' }, {}, /--node-id is 'one': expected a whole number/],
     [{ host: 'a b' }, {}, /--host is 'a b'/],
     [{ host: 'a' }, { listeners: 'PLAINTEXT://:1' }, /--host and the setting listeners/],

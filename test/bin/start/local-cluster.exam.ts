@@ -234,7 +234,7 @@ test('nodes on several machines find each other by the same voters and secret; a
   const join1 = ['--join', `127.0.0.1:${ports[0]!.internalPort}`]
   const withOtherSecret = await ottla([...at(4, 'other'), ...join1])
   expect(withOtherSecret.code).toBe(1)
-  expect(withOtherSecret.err).toMatch(/Node 4 cannot join its cluster by .*it does not know the cluster secret/)
+  expect(withOtherSecret.err).toMatch(/Node 4 cannot join its cluster through .*it does not know the cluster secret/)
   const fourth = new Running([...at(4), ...join1])
   started.push(fourth)
   await fourth.prints('\n')
@@ -249,7 +249,7 @@ describe('options of a local cluster', () => {
     [['-n', '10'], /-n is '10': expected a whole number from 1 to 9/],
     [['-n', '3', '--memory'], /keeps all data in memory: leave out --data/],
     [['-n', '3', '--max-disk', '80%'], /they share one disk: give at most 33%/],
-    [['-n', '3', '-X', 'node.id=2'], /start -n sets node\.id of each node itself/],
+    [['-n', '3', '-X', 'node.id=2'], /start -n sets node\.id for each node/],
     [['-n', '3', '-X', '7:broker.rack=a'], /expected a node from 1 to 3 before the colon/],
     [['-n', '3', '-X', 'log.retention.mss=1'], /log\.retention\.mss.*log\.retention\.ms/s],
     [['-n', '3', '--node-id', '2'], /--node-id is for one node/],
@@ -280,7 +280,7 @@ test('a broker is drained while it serves, stopped, and removed; impossible step
   }
   await at('topic', 'create', 'wide', '-r', '3')
   expect(await refused('node', 'drain', '3')).toContain(
-    'broker 3 cannot be drained: wide has 3 copies, and there are 2 brokers for them without it',
+    'broker 3 cannot be drained: wide has 3 replicas, but only 2 brokers are available without it',
   )
   expect(await refused('node', 'remove', '3')).toContain('broker 3 is in service')
   await at('partition', 'reassign', '-t', 'wide', '--brokers', '1,3', '-r', '2', '--execute')

@@ -99,7 +99,9 @@ describe('partition elect', () => {
     const lines = jsonLines(await done('partition', 'elect', '-t', topic, '--json'))
     expect(lines).toHaveLength(2)
     expect(lines[0]).toMatchObject({ topic, partition: 0, elected: false, error: null })
-    expect(await done('partition', 'elect', '-t', topic, '-p', '1')).toMatch(new RegExp(`^${topic}-1: broker \\d+ leads already\\.\\n$`))
+    expect(await done('partition', 'elect', '-t', topic, '-p', '1')).toMatch(
+      new RegExp(`^${topic}-1: broker \\d+ is already the leader\\.\\n$`),
+    )
     const { code, err } = await ottla(at('partition', 'elect', '-t', topic, '-p', '9'))
     expect([code, err]).toEqual([1, expect.stringMatching(/To list the partitions: ottla topic describe NAME\n$/)])
     await done('partition', 'elect', '--all')
@@ -107,8 +109,8 @@ describe('partition elect', () => {
   })
 
   test.each<[string[], RegExp]>([
-    [[], /say for which partitions: give --topic NAME, with --partition N for one of them, or --all/],
-    [['-t', 'x', '--all'], /say for which partitions/],
+    [[], /specify the partitions: give --topic NAME, with --partition N for one of them, or --all/],
+    [['-t', 'x', '--all'], /specify the partitions/],
     [['--all', '-p', '1'], /--partition needs a topic/],
   ])('%j is a usage error', async (args, message) => {
     const { code, err } = await ottla(at('partition', 'elect', ...args))
@@ -152,7 +154,7 @@ test('a refused move leaves no limit behind', async () => {
 })
 
 test.each<[string[], number, RegExp]>([
-  [['config', 'describe', '--broker', '77'], 1, /^ottla: broker 77 is not in service\. These are: \d/],
+  [['config', 'describe', '--broker', '77'], 1, /^ottla: broker 77 is not in service\. Brokers in service: \d/],
   [['config', 'set', '--broker', '77', 'log.retention.ms=1'], 1, /^ottla: broker 77 is not in service/],
 ])('%j reports what does not exist, without waiting for it', async (args, expected, message) => {
   const startedAt = Date.now()

@@ -38,7 +38,7 @@ orders           2         3  6/6      1:1 2:1
 
   test('says how much the archive lacks', () => {
     expect(text(archive([1, 2], { missingRecords: 600, missingBytes: 155_000 }))).toContain(
-      'Archive: s3://b/shop, whole up to 4 s ago, 1,200 newer records (310 kB) missing\n',
+      'Archive: s3://b/shop, complete up to 4 s ago, 1,200 newer records (310 kB) missing\n',
     )
   })
 
@@ -80,7 +80,7 @@ orders           2         3  6/6      1:1 2:1
   test('warns of default settings for fewer brokers, with the command that changes them', () => {
     expect(status(...BROKEN['few-default-replicas']![0]).warnings).toEqual([
       `New topics get 1 replica (default.replication.factor), although there are 3 brokers.
-  To have 3 from now on: ottla config set --brokers default.replication.factor=3 offsets.topic.replication.factor=3 min.insync.replicas=2`,
+  To get 3 replicas from now on: ottla config set --brokers default.replication.factor=3 offsets.topic.replication.factor=3 min.insync.replicas=2`,
     ])
   })
 
@@ -123,6 +123,12 @@ describe('the screen', () => {
     expect(lines.some(line => /^ +1 .* 12,346$/.test(line))).toBe(true)
     expect(lines.filter(line => line.endsWith('is up')).at(-1)).toContain('broker 39 is up')
     expect(lines.at(-1)).toContain('Ctrl-C')
+  })
+
+  test('says in red that the cluster does not respond', () => {
+    const note = 'The cluster does not respond: no broker responded.'
+    const lines = frameLines({ status: status(...WITHOUT_2), rates, events, note, width: 80, height: 24, colours: true })
+    expect(lines.at(-1)).toBe(`\x1b[31m${note}\x1b[0m`)
   })
 
   test('marks problems with colours, if colours are allowed', () => {

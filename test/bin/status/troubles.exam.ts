@@ -15,8 +15,8 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 test.each([
   ['ends in a year', 365, undefined, undefined],
-  ['ends in ten days', 10, 'warn found a certificate that ends soon', 'ends on'],
-  ['has ended', -1, 'error found a certificate that has ended', 'ended on'],
+  ['ends in ten days', 10, 'warn found a certificate that ends soon', 'expires on'],
+  ['has ended', -1, 'error found a certificate that has ended', 'expired on'],
 ])('a certificate that %s', async (_, daysLeft, logged, shown) => {
   const validity = { now: Date.now() + (daysLeft - 400) * DAY_MS, days: 400 }
   const { cert, key } = certify(makeAuthority({ name: 'test', ...validity }), { name: 'node', names: ['localhost'], ...validity })
@@ -72,14 +72,17 @@ test('status leads from a node that waits for lost voters to the recovery, after
   onTestFinished(async () => void (await Promise.all(nodes.map(node => node.close()))))
   expect((await run('produce', 'orders')).code).toBe(0)
   await nodes[1].close()
-  await vi.waitFor(async () => expect((await run('cluster', 'status')).out).toContain('Do not restart the nodes that still run'), PATIENT)
-  expect((await ottla(['quorum', 'recover', '-d', directory])).err).toContain('still runs')
+  await vi.waitFor(
+    async () => expect((await run('cluster', 'status')).out).toContain('Do not restart the nodes that are still running'),
+    PATIENT,
+  )
+  expect((await ottla(['quorum', 'recover', '-d', directory])).err).toContain('is still running')
   await nodes[0].close()
 
   const stop = new AbortController()
   onTestFinished(() => stop.abort())
   const waiting = first(stop.signal).catch(() => {})
-  const explained = /node 1 waits for a controller; the voters are 1, 2; no answer from 2.*\n.*ottla quorum recover/
+  const explained = /node 1 waits for a controller; the voters are 1, 2; no response from 2.*\n.*ottla quorum recover/
   await vi.waitFor(
     async () => expect(await run('cluster', 'status')).toMatchObject({ code: 3, err: expect.stringMatching(explained) }),
     PATIENT,

@@ -36,7 +36,7 @@ describe("options of Kafka's tools and of kcat get the command that was meant", 
     ['config get --entity-type topics --entity-name t', 'ottla config describe --topic t'],
     ['consume --topic t --consumer.config f', 'ottla consume t --command-config f'],
   ])('%s', (typed, meant) => {
-    expect(adviceFor(program(), words(typed))).toBe(`Here it is: ${meant}`)
+    expect(adviceFor(program(), words(typed))).toBe(`In Ottla, use: ${meant}`)
     const [, ...args] = words(meant)
     const command = args.reduce((found, word) => found.commands.find(each => each.name() === word) ?? found, program())
     expect(command.parseOptions(args).unknown).toEqual([])

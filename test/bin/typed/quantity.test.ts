@@ -37,7 +37,7 @@ describe('durations', () => {
       (typed: string) => plainValue('retention.ms', typed),
     ]) {
       expect(() => read(text)).toThrow(UsageError)
-      expect(() => read(text)).toThrow(`'${text}' has two meanings`)
+      expect(() => read(text)).toThrow(`'${text}' is ambiguous`)
     }
   })
 
@@ -60,7 +60,7 @@ describe('sizes', () => {
   })
 
   test('a size with two meanings is refused with both', () => {
-    expect(() => sizeBytes('10g')).toThrow("'10g' has two meanings: write 10GB (powers of 1000) or 10GiB (powers of 1024)")
+    expect(() => sizeBytes('10g')).toThrow("'10g' is ambiguous: write 10GB (powers of 1000) or 10GiB (powers of 1024)")
   })
 
   test('an option takes at least one byte', () => {
@@ -82,6 +82,6 @@ describe('values of settings', () => {
   })
 
   test('a duration that does not fit the unit of the setting is refused', () => {
-    expect(() => plainValue('log.retention.hours', '90m')).toThrow("log.retention.hours is '90m': it takes whole hours")
+    expect(() => plainValue('log.retention.hours', '90m')).toThrow("log.retention.hours is '90m': expected whole hours")
   })
 })

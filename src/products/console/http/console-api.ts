@@ -160,7 +160,7 @@ export class ConsoleApi {
         'limit',
         `The console is busy with ${BUDGETS[budget]} requests of this kind. Close other tabs, or try again.`,
       )
-    const leave = () => end.abort(new OperationError('refused', 'The caller has left.'))
+    const leave = () => end.abort(new OperationError('refused', 'The caller has disconnected.'))
     this.#calls.add(call)
     end.signal.addEventListener('abort', () => this.#calls.delete(call))
     if (left?.aborted === true) leave()

@@ -123,7 +123,7 @@ export const CONTRACT = {
       topic: optional(topic),
       group: optional(group),
       transactionalId: optional(transactionalId),
-      route: optional(name('Judge only this route. Without it, creating topics, schemas and the group of a redrive are not judged')),
+      route: optional(name('Check only this route. Without it, creating topics, schemas and the group of a redrive are not checked')),
     },
     answer: answers.PERMISSIONS,
   }),
@@ -133,7 +133,7 @@ export const CONTRACT = {
     answer: answers.HITS,
   }),
   watchReads: stream('/api/events', {
-    summary: 'Get the answers of other routes whenever they change',
+    summary: 'Get the responses of other routes whenever they change',
     request: { watch: list(text(), 'Addresses of GET routes with their queries', { minItems: 1, maxItems: 8 }) },
     answerType: 'text/event-stream',
     answer: 'The events `answer` with { index, answer }, and `failure` with { index, failure }',
@@ -141,7 +141,7 @@ export const CONTRACT = {
   }),
 
   clusterStatus: read('GET', '/api/cluster/status', {
-    summary: 'One sentence on the cluster, what needs somebody, the nodes, events and rates',
+    summary: 'One sentence on the cluster, what needs attention, the nodes, events and rates',
     request: { brief: optional(flag('Without events and rates')) },
     answer: answers.CLUSTER_STATUS,
   }),
@@ -149,8 +149,8 @@ export const CONTRACT = {
   stopNode: change('/api/node/stop', { ...ON_NODE, summary: 'Stop a node of the cluster on this machine' }),
   killNode: change('/api/node/kill', { ...ON_NODE, summary: 'Kill a node of the cluster on this machine, with SIGKILL' }),
   pauseNode: change('/api/node/pause', { ...ON_NODE, summary: 'Pause a node of the cluster on this machine' }),
-  resumeNode: change('/api/node/resume', { ...ON_NODE, summary: 'Let a paused node go on' }),
-  drainNode: change('/api/node/drain', { ...ON_NODE, summary: 'Begin to move all copies off a broker' }),
+  resumeNode: change('/api/node/resume', { ...ON_NODE, summary: 'Resume a paused node' }),
+  drainNode: change('/api/node/drain', { ...ON_NODE, summary: 'Begin to move all replicas off a broker' }),
 
   listTopics: read('GET', '/api/topic/list', {
     summary: 'List topics',
@@ -162,7 +162,7 @@ export const CONTRACT = {
     answer: answers.TOPIC_LIST,
   }),
   describeTopic: read('GET', '/api/topic/describe', {
-    summary: 'A topic with its partitions, their copies, and its groups',
+    summary: 'A topic with its partitions, their replicas, and its groups',
     request: { topic, ...PAGE },
     answer: answers.TOPIC_DETAILS,
     needs: [['DESCRIBE', 'topic']],
@@ -203,12 +203,12 @@ export const CONTRACT = {
     needs: [['ALTER_CONFIGS', 'topic']],
   }),
   electLeaders: change('/api/partition/elect', {
-    summary: 'Make the first copy of each partition its leader again',
+    summary: 'Make the first replica of each partition its leader again',
     request: { topic, partition: optional(partition) },
     needs: [['ALTER', 'cluster']],
   }),
   moveCopies: change('/api/partition/reassign', {
-    summary: 'Move the copies and the leader of a partition',
+    summary: 'Move the replicas and the leader of a partition',
     request: { topic, partition, replicas: list(node, 'The leader first', { minItems: 1, maxItems: 100 }) },
     needs: [['ALTER', 'cluster']],
   }),
@@ -219,7 +219,7 @@ export const CONTRACT = {
     request: {
       ...SELECTION,
       from: optional(writtenOffset('Default: end, which lists backwards')),
-      cursor: optional(text('`next` of the last answer')),
+      cursor: optional(text('`next` of the last response')),
       limit: optional(whole('Default: 100', 1, 500)),
     },
     answer: answers.RECORD_LIST,
@@ -274,7 +274,7 @@ export const CONTRACT = {
   }),
 
   listGroups: read('GET', '/api/group/list', {
-    summary: 'List groups, the gravest first',
+    summary: 'List groups, those with the worst problems first',
     request: { ...PAGE, topic: optional(topic) },
     answer: drawnPage(answers.GROUP_ROW),
   }),
@@ -320,7 +320,7 @@ export const CONTRACT = {
     budget: 'searches',
   }),
   sendBack: change('/api/redrive', {
-    summary: 'Send dead letters back. After 2 s it answers and goes on; /api/redrive/describe shows how far it is',
+    summary: 'Send dead letters back. After 2 s it responds, and continues in the background; /api/redrive/describe shows its progress',
     request: {
       topic,
       error: optional(name('Only dead letters with this error')),
@@ -371,7 +371,7 @@ export const CONTRACT = {
     needs: [['READ', 'schemas']],
   }),
   checkSchema: read('POST', '/api/schema/check', {
-    summary: 'Whether a subject would take a schema',
+    summary: 'Whether a subject would accept a schema',
     request: SCHEMA,
     answer: answers.COMPATIBILITY,
     needs: [['READ', 'schemas']],

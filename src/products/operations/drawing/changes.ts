@@ -81,7 +81,7 @@ function ofGroup(before: DrawnGroup | undefined, after: DrawnGroup): Change[] {
     ...gone.map(
       ({ clientId, condition }): Change =>
         condition === 'dead'
-          ? ['warning', `Group ${after.groupId} hears nothing from ${clientId}, and removes it.`]
+          ? ['warning', `Group ${after.groupId} gets no heartbeat from ${clientId}, and removes it.`]
           : ['ok', `${clientId} has left group ${after.groupId}.`],
     ),
     ...after.members.flatMap(({ memberId, clientId }): Change[] => {

@@ -46,7 +46,8 @@ function planned<T>(id: number, plan: () => T): T {
     return plan()
   } catch (cause) {
     const { message } = cause as Error
-    const advice = 'Add a broker first, or keep fewer copies: ottla partition reassign --topic NAME --replication-factor N --brokers …'
+    const advice =
+      'Add a broker first, or lower the replication factor: ottla partition reassign --topic NAME --replication-factor N --brokers …'
     throw new Error(`broker ${id} cannot be drained: ${message} without it.\n${advice}`, { cause })
   }
 }

@@ -36,7 +36,7 @@ export function relocate(
     const names = [...new Set(tooMany.map(({ topic }) => topic))]
     const copies = Math.max(...tooMany.map(({ replicas }) => o.factor ?? replicas.length))
     throw new Error(
-      `${some(names)} ${names.length === 1 ? 'has' : 'have'} ${copies} copies, and there are ${allowed.size} brokers for them`,
+      `${some(names)} ${names.length === 1 ? 'has' : 'have'} ${copies} replicas, but only ${allowed.size} brokers are available`,
     )
   }
   const counts = new Map([...allowed.keys()].map(id => [id, { leads: 0, has: 0 }]))

@@ -51,7 +51,7 @@ export function decode(bytes: Buffer | null, format: Format, schemas: Decoder['s
     return { format: FORMATS_OF_SCHEMAS[type], text: json, bytes, schema: { id, name: name || (subject ?? ''), subject, version } }
   } catch (error) {
     if ((error as Error).name !== 'UnfitDataError') throw error
-    return { ...plain(bytes), problem: `It does not fit schema ${id}: ${(error as Error).message}.` }
+    return { ...plain(bytes), problem: `It does not match schema ${id}: ${(error as Error).message}.` }
   }
 }
 

@@ -65,7 +65,7 @@ export class Schemas {
       if (cause instanceof EnvError && this.#source.isRemote)
         throw new OperationError('unreachable', sentence(`the schema registry at ${cause.message}`), { cause })
       if (o.writes === true || failureOf(cause).kind !== 'denied') throw cause
-      throw new OperationError('denied', `Schemas need the permission read on topic ${SCHEMAS_TOPIC}.`, { cause })
+      throw new OperationError('denied', `Reading schemas requires the permission read on topic ${SCHEMAS_TOPIC}.`, { cause })
     })
     const answer = parsed(body)
     if (status === 200 && answer !== undefined) return answer as T
@@ -132,7 +132,8 @@ export class Schemas {
         known.set(path, { schema: stored.schema, references: await this.#resolve(stored.references, known) })
       }
       const found = known.get(path)
-      if (found === undefined) throw new OperationError('refused', `Its references form a circle, or are more than ${MOST_REFERENCES}.`)
+      if (found === undefined)
+        throw new OperationError('refused', `Its references form a cycle, or there are more than ${MOST_REFERENCES} of them.`)
       resolved.push({ name, ...found })
     }
     return resolved
@@ -152,7 +153,7 @@ export function encode({ id, parsed: schema }: FoundSchema, text: string, like?:
     return Buffer.concat([prefix, schema.write(isString ? JSON.stringify(text) : text, like?.subarray(SCHEMA_PREFIX_BYTES))])
   } catch (cause) {
     if ((cause as Error).name !== 'UnfitDataError') throw cause
-    throw new OperationError('invalid', `The text does not fit schema ${id}: ${(cause as Error).message}.`, { cause })
+    throw new OperationError('invalid', `The text does not match schema ${id}: ${(cause as Error).message}.`, { cause })
   }
 }
 

@@ -49,7 +49,8 @@ export class Decisions {
     const { topic, partition, key, value, headers } = sendable
     const send = { topic, ...(partition !== null && { partition }), key, value, headers }
     if (!(await this.newest?.isCompacted(topic))) return { letter, choice, send, outdated: undefined }
-    if (key === null) return { letter, choice, reason: `the compacted topic ${topic} takes no record without a key`, mayPass: false }
+    if (key === null)
+      return { letter, choice, reason: `the compacted topic ${topic} does not accept a record without a key`, mayPass: false }
     await (this.#announcing ??= this.#announceKeys(this.newest!))
     const outdated = OUTDATED[await this.newest!.stateOf({ ...sendable, key })](topic)
     return outdated === undefined || selection.overwrite ? { letter, choice, send, outdated } : { letter, choice: 'left-out', outdated }

@@ -121,17 +121,20 @@ export async function planRedrive(_env: Env, kafka: Client, options: PlanOptions
           if (!('send' in step)) continue
           counts.selected++
           addToKinds(kinds, record, step.letter!)
-          if (isOfRetryTopic(record)) warnings.add(`${topic} is a retry topic of Spring, which tries its records again by itself.`)
+          if (isOfRetryTopic(record)) warnings.add(`${topic} is a Spring retry topic, and Spring retries its records itself.`)
         }
       }
     }
     const unknown = decisions.newest?.unknownTopics ?? []
-    if (unknown.length > 0) warnings.add(`This user may not see whether ${listed(unknown)} is compacted. If so, newer values are replaced.`)
+    if (unknown.length > 0)
+      warnings.add(
+        `This user is not allowed to see whether ${listed(unknown)} is compacted. If it is, the redrive overwrites newer values.`,
+      )
   } finally {
     await reader.close()
   }
   const sorted = [...kinds.values()].sort((a, b) => b.count - a.count)
-  const fate = select.overwrite ? 'Sent all the same' : 'Left out'
+  const fate = select.overwrite ? 'Sent anyway' : 'Left out'
   return {
     topic,
     groupId: redriveGroupOf(topic),
@@ -235,7 +238,7 @@ async function send(run: Run, { topic, partition }: Unsent, records: readonly Pr
   const stored = encodeBookmark(bookmark)
   if (stored === undefined) {
     const advice = 'send all of them, or the oldest ones first'
-    throw new KafkaError(POLICY_VIOLATION, `too many single dead letters of ${topic}-${partition} were sent out of order: ${advice}`)
+    throw new KafkaError(POLICY_VIOLATION, `too many individual dead letters of ${topic}-${partition} were sent out of order: ${advice}`)
   }
   signal?.throwIfAborted()
   if (records.length > 0) run.nextSendMs = clock.now() + (records.length * 1000) / perSecond

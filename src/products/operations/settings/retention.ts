@@ -121,6 +121,6 @@ function lossText(shortened: readonly Shortened[], counts: ReadonlyMap<string, n
   const { ms } = named[0]!
   const isOneAge = named.every(each => each.ms === ms && each.bytes === NO_LIMIT)
   const beyond = isOneAge ? `older than ${inWords('retention.ms', String(ms))}` : 'beyond the new retention'
-  if (count === 0) return `No record of ${topics} is ${beyond} yet. Once one is, it is ${FOR_GOOD}`
+  if (count === 0) return `No record of ${topics} is ${beyond} yet. Records that reach this limit are ${FOR_GOOD}`
   return `${isOneAge ? 'Up to' : 'About'} ${counted(count, 'record')} of ${topics}, ${beyond}, ${verb(count, 'is', 'are')} ${FOR_GOOD}`
 }

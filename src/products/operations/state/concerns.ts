@@ -40,16 +40,17 @@ const CLOCK_TOLERANCE_MS = 30_000
 const WANTED_REPLICAS = 3
 
 const CLUSTER: Subject = { type: 'cluster' }
-const STATUS: Repair = { sentence: 'This shows the nodes and their copies.', command: ['cluster', 'status'], action: null }
+const STATUS: Repair = { sentence: 'This shows the nodes and their replicas.', command: ['cluster', 'status'], action: null }
 const CHECK_DISK =
   'Check that disk, and the other programs that use it.\nCheck the CPU load too: an overloaded machine makes its disk look slow.'
 const CHECK_NETWORK =
-  'Check its network, and the load of its machine.\n' +
-  'If it is far from the others on purpose: ottla config set --brokers broker.demotion.enable=false'
+  'Check its network, and the load of its machine.\nIf high latency to this broker is expected: ' +
+  'ottla config set --brokers broker.demotion.enable=false'
 const WITHOUT_MAJORITY =
   'Without a majority of the voters nothing can be written or changed. Start the voters that are down.\n' +
-  'Do not restart the nodes that still run: they serve reads where they lead, and after a restart they serve nothing.\n' +
-  'If most voters are lost for good, this shows the way out: ottla quorum recover --data DIR, on the node that is left.'
+  'Do not restart the nodes that are still running: ' +
+  'they serve reads for the partitions that they lead, but will not after a restart.\n' +
+  'If most voters are permanently lost, run this on a surviving node to see a recovery plan: ottla quorum recover --data DIR'
 
 const STALLS: readonly Row<unknown>[] = [
   row({
@@ -182,7 +183,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
     says: (transaction, { builtAt }) => {
       const { transactionalId, producerId, startedAt, held, repairs } = transaction
       const count = held.reduce((sum, { heldRecords }) => sum + heldRecords!, 0)
-      const effect = `keeps ${counted(count, 'record')} in ${listed(held.map(keyOf))} from consumers with read_committed`
+      const effect = `blocks read_committed consumers from ${counted(count, 'record')} in ${listed(held.map(keyOf))}`
       return {
         id: `transaction ${transactionalId ?? `${producerId} ${keyOf(held[0]!)}`}`,
         subject: { type: 'transaction', transactionalId, producerId },
@@ -267,7 +268,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
         : [],
     says: ({ address }) =>
       aboutCluster(
-        'The archive is late: a partition has no leader, or the store is too slow.',
+        'The archive is behind: a partition has no leader, or the store is too slow.',
         `To see which: ottla archive status ${shellWord(visible(address))}`,
       ),
   }),
@@ -279,7 +280,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
     says: () =>
       aboutCluster(
         'The credentials of users are not archived, because there is no key to encrypt them.',
-        'Begin an archive with --archive-key-file.',
+        'Start a new archive with --archive-key-file.',
       ),
   }),
 
@@ -291,7 +292,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
     says: node =>
       aboutNode(
         node,
-        `Node ${node.nodeId} has set records aside, after damage or because no topic had them. They may be missing in their partitions.`,
+        `Node ${node.nodeId} has set records aside, after damage or because they belonged to no topic. They may be missing from their partitions.`,
         'On its machine: ottla set-aside list',
       ),
   }),
@@ -309,8 +310,8 @@ export const CONCERNS: readonly Row<unknown>[] = [
         CHECK_DISK,
       ),
   }),
-  certificateRow('certificate-ended', 'critical', 'ended', date => `ended on ${date}: clients refuse it`),
-  certificateRow('certificate-ending', 'warning', 'ends soon', date => `ends on ${date}`),
+  certificateRow('certificate-ended', 'critical', 'ended', date => `expired on ${date}: clients reject it`),
+  certificateRow('certificate-ending', 'warning', 'ends soon', date => `expires on ${date}`),
   row({
     name: 'node-clock',
     kind: 'node',
@@ -320,7 +321,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
       aboutNode(
         node,
         `The clock of node ${node.nodeId} is ${aheadOf(node.offsetMs)} the other nodes: producers may be refused there, and retention deletes at the wrong time.`,
-        'Set the clock of that machine, and keep it by NTP.',
+        "Correct that machine's clock, and sync it with NTP.",
       ),
   }),
   row({
@@ -343,7 +344,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
     says: node =>
       aboutNode(
         node,
-        `Node ${node.nodeId} came back with another data directory than the one that votes. It follows the metadata log, but the quorum counts its vote as missing.`,
+        `Node ${node.nodeId} came back with a different data directory, so it cannot vote. It replicates the metadata log, but the quorum counts it as a missing voter.`,
       ),
   }),
   row({
@@ -358,7 +359,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
         subject: { type: 'dead-letters', topic },
         sentence: `${counted(waiting!, 'dead letter')} ${verb(waiting!, 'waits', 'wait')} in ${topic}${age}.`,
         repairs: [
-          { sentence: 'When their error is fixed, send them back.', command: ['redrive', topic], action: { type: 'redrive', topic } },
+          { sentence: 'When the cause is fixed, send them back.', command: ['redrive', topic], action: { type: 'redrive', topic } },
         ],
       }
     },
@@ -382,7 +383,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
       const topics = names.map(name => `-t ${shellWord(name)}`).join(' ')
       return aboutCluster(
         `Internal topics with only ${counted(fewest, 'replica')}, although there are ${brokers.length} brokers: ${some(names)}`,
-        `To have ${wanted}${up.length < wanted ? ', when the brokers are up' : ''}: ottla partition reassign ${topics} --brokers ${ids.join()} -r ${wanted} --execute`,
+        `To get ${wanted} replicas${up.length < wanted ? ', when the brokers are up' : ''}: ottla partition reassign ${topics} --brokers ${ids.join()} -r ${wanted} --execute`,
       )
     },
   }),
@@ -402,7 +403,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
       const command = `ottla config set --brokers ${settings}${wanted === WANTED_REPLICAS ? ' min.insync.replicas=2' : ''}`
       return aboutCluster(
         `New topics get ${counted(value, 'replica')} (default.replication.factor), although there are ${brokers.length} brokers.`,
-        `To have ${wanted} from now on${isFixed ? ', set it in server.properties of each broker.' : `: ${command}`}`,
+        `To get ${wanted} replicas from now on${isFixed ? ', set it in server.properties of each broker.' : `: ${command}`}`,
       )
     },
   }),
@@ -418,7 +419,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
           : topics.filter(topic => !holdsState(topic) && topic.partitions.every(({ replicas }) => replicas.length === 1))
       return single.length === 0 ? [] : [single.map(({ name }) => name)]
     },
-    says: names => aboutCluster(`Kept on one broker only, and unavailable without it: ${some(names)}`),
+    says: names => aboutCluster(`These topics have only one replica, and go offline if its broker does: ${some(names)}`),
   }),
 ]
 
@@ -457,7 +458,7 @@ function certificateRow(name: string, severity: Concern['severity'], state: stri
       const date = `${new Date(endsAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
       const text = `The certificate of node ${nodeId} (listener ${plainText(listener)}) ${clause(date)}.`
       return {
-        ...aboutNode({ nodeId }, text, 'Replace its file; the node reads it again without a restart.'),
+        ...aboutNode({ nodeId }, text, 'Replace the certificate file; the node reloads it without a restart.'),
         id: `${name} ${nodeId} ${listener}`,
       }
     },
@@ -497,7 +498,7 @@ function aboutNoQuorum(known: Cluster['nodes'], { reports, stalls }: Cluster) {
 
 function aboutDemoted({ nodeId, demotion }: Cluster['demoted'][number], { topics }: Cluster): Said {
   const { reason, waitMs, peersWaitMs, count } = demotion
-  const waits = `${duration(waitMs)}, against ${duration(peersWaitMs)} on the others${count > 1 ? `; ${count} times in a row` : ''}`
+  const waits = `${duration(waitMs)}, compared with ${duration(peersWaitMs)} on the others${count > 1 ? `; ${count} times in a row` : ''}`
   // Users count their own partitions, so those come first.
   const needing = [...topics.filter(each => !each.isInternal), ...topics.filter(each => each.isInternal)].flatMap(
     ({ name: topic, partitions }) =>
@@ -506,11 +507,11 @@ function aboutDemoted({ nodeId, demotion }: Cluster['demoted'][number], { topics
         .map(({ partition }) => keyOf({ topic, partition })),
   )
   const effect =
-    needing.length === 0 ? 'Writes no longer wait for it.' : `Writes still wait for it where its copy is needed: ${listed(needing)}.`
+    needing.length === 0 ? 'Writes no longer wait for it.' : `Writes still wait for it where its replica is needed: ${listed(needing)}.`
   return aboutNode(
     { nodeId },
     `Broker ${nodeId} is demoted because ${slownessText(reason)} (waits of ${waits}).`,
-    `${effect}\nIt goes on copying, and returns by itself within 10 minutes after it is healthy again.\n${reason === 'disk' ? CHECK_DISK : CHECK_NETWORK}`,
+    `${effect}\nIt keeps replicating, and the demotion ends automatically within 10 minutes after it is healthy again.\n${reason === 'disk' ? CHECK_DISK : CHECK_NETWORK}`,
   )
 }
 
@@ -532,9 +533,9 @@ function fillsSoon({ fullInSeconds }: Disk): boolean {
 }
 
 function littleSpace(disk: Disk): Said {
-  const pace = fillsSoon(disk) ? `, and at this pace it is full in ${duration(disk.fullInSeconds! * 1000)}` : ''
+  const pace = fillsSoon(disk) ? `, and at this rate it will be full in ${duration(disk.fullInSeconds! * 1000)}` : ''
   const text = `Broker ${disk.nodeId} has ${sizeText(disk.freeBytes)} of ${sizeText(disk.totalBytes)} free on its disk${pace}.`
-  return aboutDisk(disk, text, 'Free space there, or lower the retention of the largest topics.')
+  return aboutDisk(disk, text, 'Free up space there, or lower the retention of the largest topics.')
 }
 
 function mostUnread({ budget }: Disk): string {

@@ -8,7 +8,7 @@ import type { Concern } from './cluster-state.ts'
 import { brokerNames, listed } from './words.ts'
 
 export const STALL_ADVICE = {
-  disk: 'Check that disk, and the kernel log of its machine.\nIf the disk does not recover, kill the node: an orderly stop waits for the disk.',
+  disk: 'Check that disk, and the kernel log of its machine.\nIf the disk does not recover, kill the node: a graceful shutdown waits for the disk.',
   network: 'Check the network and the firewalls between these nodes. If only large packets are lost, check the MTU.',
 }
 

@@ -43,5 +43,5 @@ export function compareNames(a: string, b: string): number {
 
 /** @param reason  as the node has sent it */
 export function waitingText({ address, reason }: { readonly address: string; readonly reason: string }): string {
-  return `${address} runs, but does not serve: ${visible(reason)}.`
+  return `${address} is running, but is not serving clients: ${visible(reason)}.`
 }

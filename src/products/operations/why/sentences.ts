@@ -28,9 +28,9 @@ const WORDS: { readonly [K in Finding['kind']]: (group: GroupEvidence, standstil
   }),
   'before-first-record': beforeFirstRecord,
   'after-last-record': (group, { partitions }) => ({
-    sentence: `stands after the last record of ${names(partitions)}${andNoMember(group)}`,
+    sentence: `has an offset beyond the end of ${names(partitions)}${andNoMember(group)}`,
     evidence: some(partitions, each => `Its offset in ${keyOf(each)} is ${each.offset}, and the partition ends at ${each.endOffset}.`),
-    repairs: some(partitions, each => move(group, each, each.endOffset!, `go on at the end of ${keyOf(each)}`)),
+    repairs: some(partitions, each => move(group, each, each.endOffset!, `resume at the end of ${keyOf(each)}`)),
   }),
   'open-transaction': openTransaction,
   'failing-record': failingRecord,
@@ -57,12 +57,12 @@ function beforeFirstRecord(group: GroupEvidence, { partitions }: Of<'before-firs
   const lost = partitions.reduce((sum, { offset, logStartOffset }) => sum + logStartOffset! - offset!, 0)
   const deleted = `${counted(lost, 'record')} ${verb(lost, 'was', 'were')} deleted before it committed ${verb(lost, 'it', 'them')}`
   return {
-    sentence: `has its position before the first record of ${names(partitions)}${andNoMember(group)}: ${deleted}`,
+    sentence: `has an offset before the first record of ${names(partitions)}${andNoMember(group)}: ${deleted}`,
     evidence: [
       ...some(partitions, each => `Its offset in ${keyOf(each)} is ${each.offset}, and the partition begins at ${each.logStartOffset}.`),
       'A member with auto.offset.reset=none fails there, and one with latest skips all records that are left.',
     ],
-    repairs: some(partitions, each => move(group, each, each.logStartOffset!, `go on at the first record of ${keyOf(each)}`)),
+    repairs: some(partitions, each => move(group, each, each.logStartOffset!, `resume at the first record of ${keyOf(each)}`)),
   }
 }
 
@@ -87,29 +87,31 @@ function failingRecord(group: GroupEvidence, { finding, partitions, standingMs }
   const suspects = partitions.length === 1 ? partitions : []
   const repairs = [
     ...some(partitions, showRecord),
-    ...suspects.map(each => move(group, each, offsetOf(each) + 1, `skip the record at ${position(each)}, if its log blames it`)),
-    advice('To keep this from coming back, let the program put records that fail into a dead letter topic.'),
+    ...suspects.map(each =>
+      move(group, each, offsetOf(each) + 1, `skip the record at ${position(each)}, if the program's log shows that this record fails`),
+    ),
+    advice('To prevent this, make the program send failed records to a dead letter topic.'),
   ]
   const stuck = `is most likely stuck on a record that fails again and again, ${where}`
   if (finding.sign === 'restarts') {
     const { departures } = finding
     const last = departures.at(-1)!
     return {
-      sentence: `${stuck}: ${counted(departures.length, 'member')} in a row began there and left without getting further`,
+      sentence: `${stuck}: ${counted(departures.length, 'member')} in a row started there and left without making progress`,
       evidence: [
         `The last one, ${plainText(last.clientId)}, left ${duration(group.now - last.leftAt)} ago, ${duration(last.leftAt - last.assignedAt)} after it got its partitions.`,
-        'If the program commits several records at once, the record may be one of the next. Its log has the error.',
-        'A program that ends for another reason at each start, such as a database that is down, looks the same.',
+        "If the program commits several records at once, the failing record may be a later one. The program's log has the error.",
+        'A program that exits after every start for another reason, such as a database that is down, looks the same.',
       ],
       repairs,
     }
   }
   const { member } = finding
   return {
-    sentence: `${stuck}: ${memberName(member)} goes on polling, but has not got past it for ${duration(standingMs)}`,
+    sentence: `${stuck}: ${memberName(member)} keeps polling, but has not got past it for ${duration(standingMs)}`,
     evidence: [
-      `The member keeps up with another of its partitions, and its max.poll.interval.ms of ${duration(member.maxPollIntervalMs!)} is over.`,
-      'A program that has paused the partition looks the same.',
+      `The member keeps up with another of its partitions, and its max.poll.interval.ms of ${duration(member.maxPollIntervalMs!)} has passed.`,
+      'A program that has paused the partition shows the same symptoms.',
     ],
     repairs,
   }
@@ -122,16 +124,20 @@ function slowPoll(group: GroupEvidence, { finding: { departures }, partitions }:
   const suspects = departures.length > 1 && partitions.length === 1 ? partitions : []
   const limit = `its max.poll.interval.ms of ${duration(maxPollIntervalMs)}`
   return {
-    sentence: `is stalled in ${names(partitions)} because ${cause}: ${plainText(clientId)} left the group when ${limit} was over`,
+    sentence: `is stalled in ${names(partitions)} because ${cause}: ${plainText(clientId)} left the group when ${limit} expired`,
     evidence: [
       `That was ${duration(group.now - leftAt)} ago${departures.length > 1 ? `, and it has happened ${counted(departures.length, 'time')}` : ''}.`,
-      'Records waited for the member all that time, and it committed none. The next member begins with the same records.',
-      ...(mayHaveDied ? ['A member that is killed leaves after its session timeout, which is about as long. Its log tells which.'] : []),
+      'The member had records to process all that time, but committed no offset. The next member begins with the same records.',
+      ...(mayHaveDied
+        ? ["A member that is killed leaves after its session timeout, which is about as long. The member's log shows which happened."]
+        : []),
     ],
     repairs: [
       advice('Let the program take fewer records with each poll (max.poll.records), or raise its max.poll.interval.ms.'),
       showRecord(partitions[0]!),
-      ...suspects.map(each => move(group, each, offsetOf(each) + 1, `skip the record at ${position(each)}, if it alone takes so long`)),
+      ...suspects.map(each =>
+        move(group, each, offsetOf(each) + 1, `skip the record at ${position(each)}, if this one record causes the delay`),
+      ),
     ],
   }
 }
@@ -141,10 +147,10 @@ function otherProgram(group: GroupEvidence, { finding: { sign, others }, partiti
   const own = group.members.find(member => !others.includes(member))
   const reads = (member: MemberEvidence) => `${memberName(member)} subscribes to ${listed(member.topics)}`
   const seen = {
-    protocol: () => `${memberName(other)} is no consumer, and while it is there no consumer can join`,
+    protocol: () => `${memberName(other)} is not a consumer, and no consumer can join while it is in the group`,
     topics: () => `${reads(own!)}, but ${reads(other)}`,
     'client-ids': () =>
-      `${memberName(other)} holds ${names(partitions)} and has committed nothing for ${duration(standingMs)}, while ${memberName(own!)} works`,
+      `${memberName(other)} holds ${names(partitions)} and has committed nothing for ${duration(standingMs)}, while ${memberName(own!)} makes progress`,
   }[sign]()
   const effect =
     partitions.length === 0
@@ -174,7 +180,7 @@ function rebalancing(group: GroupEvidence, { finding: { count, firstAt, visits }
       `${counted(visits.length, 'member')} came and went, one after the other. The last one stayed for ${duration(last.leftAt - last.joinedAt)}.`,
       'Each time, partitions stall until they are handed over.',
     ],
-    repairs: [advice(`Read the log of ${names.at(-1)}: it ends, or loses its session, again and again.`)],
+    repairs: [advice(`Read the log of ${names.at(-1)}: it keeps exiting or losing its session.`)],
   }
 }
 
@@ -187,11 +193,13 @@ function noMember(group: GroupEvidence, standstill: Of<'no-member'>): Words {
     const committedAt = partitions.reduce((newest, each) => (each.offset === null ? newest : Math.max(newest, each.unchangedSince)), 0)
     const activeAt = Math.max(last?.leftAt ?? 0, committedAt)
     const isAbandoned = activeAt > 0 && now - activeAt > ABANDONED_MS
-    const outside = `Its last commit came ${duration(now - committedAt)} ago, from a reset or from a consumer that assigns its partitions itself.`
+    const outside = `Its last commit came ${duration(now - committedAt)} ago, from a reset or from a consumer with manually assigned partitions.`
     const isFromOutside = committedAt > emptySince(group)
     const mayBeRead = isFromOutside && partitions.some(({ isWritten }) => isWritten) && !needsSomebody(group, standstill)
     return {
-      sentence: mayBeRead ? `${sentence}; but a consumer outside the group may be reading, because a commit came from there` : sentence,
+      sentence: mayBeRead
+        ? `${sentence}; but a consumer outside the group may be reading, because a non-member committed an offset`
+        : sentence,
       evidence: [
         last === undefined
           ? 'The group has no members at all.'
@@ -199,7 +207,7 @@ function noMember(group: GroupEvidence, standstill: Of<'no-member'>): Words {
         ...(isFromOutside ? [outside] : []),
       ],
       repairs: [
-        advice(`Start the program that reads as group ${plainText(groupId)}, unless it runs. It goes on where it has stopped.`),
+        advice(`Start the program that reads as group ${plainText(groupId)}, if it is not running. It resumes from its committed offsets.`),
         ...(isAbandoned ? [advice('If the program is gone for good, delete the group.', ['group', 'delete', groupId])] : []),
       ],
     }
@@ -239,14 +247,16 @@ function notCommitting(group: GroupEvidence, { finding, partitions, standingMs }
   if (partitions.every(({ offset }) => offset === null)) {
     return {
       sentence: `has no offset in ${names(partitions)}: ${memberName(member)} has committed nothing there for ${duration(standingMs)}`,
-      evidence: ['It may commit later or never, have begun at the end (auto.offset.reset=latest), or be stuck on its first records.'],
+      evidence: [
+        'It may commit rarely or never, may have started at the end (auto.offset.reset=latest), or may be stuck on its first records.',
+      ],
       repairs: [advice(`Read the log of ${memberName(member)}.`), showRecord(first)],
     }
   }
   const evidence = [`${waitingIn(partitions)}.`]
-  if (rhythm?.isRegular) evidence.push(`Before that, the offset moved about every ${duration(rhythm.usualMs)}.`)
+  if (rhythm?.isRegular) evidence.push(`Before it stalled, the committed offset advanced about every ${duration(rhythm.usualMs)}.`)
   if (group.kind !== 'share')
-    evidence.push('From outside, a slow record, a record that fails, a database that is down, and a paused partition look alike.')
+    evidence.push('The brokers cannot tell whether a record is slow or failing, a database is down, or the partition is paused.')
   if (member.maxPollIntervalMs !== null) {
     const limit = `its max.poll.interval.ms of ${duration(member.maxPollIntervalMs)}`
     const isOver = standingMs > member.maxPollIntervalMs
@@ -255,7 +265,7 @@ function notCommitting(group: GroupEvidence, { finding, partitions, standingMs }
     )
   }
   if (group.departures === null && (group.kind === 'classic' || group.kind === 'consumer'))
-    evidence.push('The permission to read the topic __consumer_offsets would show whether members come and go.')
+    evidence.push('With permission to read __consumer_offsets, this check could show whether members keep joining and leaving.')
   const done = group.kind === 'share' ? 'finished no record' : 'committed nothing'
   const rest = duration(standingMs)
   const work = partitions.length === 1 ? `offset ${offsetOf(first)}` : 'their records'

@@ -77,7 +77,7 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
     ['/', /Needs attention.*billing.*Broker 3/],
     ['/topics', /orders healthy 3 3 600/],
     ['/topics/orders', /100 records, the newest first.*"id": "A-1599"/],
-    ['/topics/payments', /Group billing has its position before the first record of payments-1/],
+    ['/topics/payments', /Group billing has an offset before the first record of payments-1/],
     ['/topics/invoices', /1 record waits behind the open transaction invoicing-1/],
     ['/topics/payments/0/3', /Avro.*Payment, version 2.*"order": "A-1006".*billing has read it/],
     ['/topics/orders/partitions', /Broker \d leads Broker \d in sync/],

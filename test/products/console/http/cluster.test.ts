@@ -77,7 +77,7 @@ test.concurrent('a topic is created, changed, emptied and deleted, and a preview
   const topic = 'changed'
   const create = { topic, partitions: 2, settings: { 'retention.ms': '3d' } }
   expect(await api.preview('/api/topic/create', create)).toEqual({
-    text: 'Topic changed is created with 2 partitions, and 1 copy of each.',
+    text: 'Topic changed is created with 2 partitions, and 1 replica of each.',
     details: ['retention.ms: 3 days'],
     warnings: [],
     command: `ottla topic create changed --partitions 2 --set retention.ms=3d -b ${cluster.bootstrapServers}`,
@@ -95,7 +95,7 @@ test.concurrent('a topic is created, changed, emptied and deleted, and a preview
     details: ['retention.ms: from 3 days to 1 hour'],
     warnings: [expect.stringContaining('deleted soon')],
   })
-  await expect(api.preview('/api/config/set', { topic, settings: { 'retention.bytes': '10G' } })).rejects.toThrow('two meanings')
+  await expect(api.preview('/api/config/set', { topic, settings: { 'retention.bytes': '10G' } })).rejects.toThrow('is ambiguous')
   await api.execute('/api/topic/alter', { topic, partitions: 3 })
   await producer.sendBatch([0, 2].map(partition => ({ topic, partition, value: 'x' })))
   await expect
@@ -119,7 +119,7 @@ test.concurrent('a group is shown, moved, skips one record, and is deleted', asy
   expect((await api.execute('/api/group/reset-offsets', { group, topic, to: '+6' })).text).toBe(`Group ${group} skips 6 records.`)
   const skip = { group, topic, partition: 0, offset: 3210 }
   await api.execute('/api/group/skip', skip)
-  await expect(api.execute('/api/group/skip', skip)).rejects.toThrow('stands at offset 3211 of jobs-0 by now')
+  await expect(api.execute('/api/group/skip', skip)).rejects.toThrow('is now at offset 3211 of jobs-0')
   await expect(api.preview('/api/topic/delete', { topic: '__consumer_offsets' })).rejects.toThrow('data of the cluster itself')
   await api.execute('/api/group/delete', { group })
   await expect(api.preview('/api/group/delete', { group })).rejects.toMatchObject({ status: 404 })
@@ -176,7 +176,7 @@ test('leaders and copies are moved, and a broker is drained', async () => {
   await expect(moving.preview('/api/partition/reassign', { topic, partition: 0, replicas: [9] })).rejects.toThrow('There is no broker 9')
   expect((await moving.execute('/api/node/drain', { node: replicas[0]! })).details).toHaveLength(1)
   await expect.poll(async () => (await place()).replicas).not.toContain(replicas[0])
-  await expect(moving.preview('/api/node/stop', { node: 1 })).rejects.toThrow('no node of a cluster that `ottla start -n` runs')
+  await expect(moving.preview('/api/node/stop', { node: 1 })).rejects.toThrow('not part of a cluster that `ottla start -n` runs')
 })
 
 test('a cluster that is away keeps its last state, says so, and comes back', async () => {

@@ -70,7 +70,7 @@ test.each([
   [{ topic: 'nowhere' }, 404, 'There is no topic nowhere.'],
   [{ topic: 'orders', partition: [3] }, 404, 'has no partition 3'],
   [{ topic: 'orders', from: 'yesterday' }, 400, "from is 'yesterday'"],
-  [{ topic: 'orders', cursor: 'b0.1' }, 400, 'The cursor is none'],
+  [{ topic: 'orders', cursor: 'b0.1' }, 400, 'The cursor did not come from'],
   [{ topic: 'orders', filter: 'key >' }, 400, 'The filter needs a value'],
 ])('a list of %j is refused', async (request, status, reason) => {
   await expect(api.get('/api/record/list', request)).rejects.toMatchObject({ status, message: expect.stringContaining(reason) })
@@ -191,7 +191,7 @@ test.each(SCHEMAS)('a value of $type is shown, filtered and changed as JSON', as
     { format, text: '{"total":7}' },
   ])
   await expect(api.preview('/api/record/resend', { topic, partition: 0, offset: 0, value: '{' })).rejects.toThrow(
-    `does not fit schema ${id}`,
+    `does not match schema ${id}`,
   )
   await expect
     .poll(async () => (await api.get('/api/schema/list', { search: subject })).rows)
@@ -251,7 +251,7 @@ test('schemas come from another registry if one is named, and bytes without one 
   )
   expect((await list({ topic: 'far', from: 'beginning' }, 3, named)).map(({ value }) => value)).toMatchObject([
     { format: 'avro', text: '{"total":1,"in":"EUR"}' },
-    { format: 'hex', problem: 'It does not fit schema 2: it ends in the middle of a value.' },
+    { format: 'hex', problem: 'It does not match schema 2: it ends in the middle of a value.' },
     { format: 'hex', problem: expect.stringContaining('schema 99, which the registry does not have') },
   ])
   await registry.close()
@@ -365,7 +365,7 @@ test('the previews of "Send again" and "Send back" say what a record undoes in a
   ])
   await producer.send({ topic: 'customers.dlq', ...history[0]!, headers: { 'dlq.topic': topic, 'dlq.partition': '0', 'dlq.offset': '0' } })
   expect(await api.preview('/api/redrive', { topic: 'customers.dlq' })).toMatchObject({
-    text: 'No record of customers.dlq goes back.',
+    text: 'No record of customers.dlq will be sent back.',
     warnings: ['Left out: 1 record that would replace a newer value in the compacted topic customers.'],
   })
   expect(await api.preview('/api/redrive', { topic: 'customers.dlq', overwrite: true })).toMatchObject({

@@ -78,7 +78,7 @@ describe('a filter', () => {
     ['value.total > 1 key', 'and, or, or the end in place of key'],
     ['(key = a', 'a closing bracket'],
     ['key = "a', 'a value in place of "'],
-    ['value..a = 1', 'value..a is no field'],
+    ['value..a = 1', 'value..a is not a field'],
     [`${'('.repeat(50)}key = a`, 'nested more than 20 deep'],
   ])('%s is refused', (text, reason) => {
     expect(() => parseFilter(text)).toThrow(reason)

@@ -136,7 +136,7 @@ test('other machines get the console only with a login and over TLS', SLOW, asyn
     [...everywhere, '--tls'],
     ['console', '--host', '0.0.0.0'],
   ])
-    expect(await ottla(args)).toMatchObject({ code: 2, err: expect.stringContaining('only with a login and over TLS') })
+    expect(await ottla(args)).toMatchObject({ code: 2, err: expect.stringContaining('requires a login and TLS') })
   await whileServing<Ready>([...everywhere, '--tls', '--user', USER], async ({ console: url, caFile, bootstrap }) => {
     const statusWith = (headers: Record<string, string>) => statusOverTls(url, caFile, headers)
     expect([await statusWith({}), await statusWith({ authorization: AUTHORIZATION })]).toEqual([401, 200])
@@ -155,7 +155,7 @@ test('other machines get the console only with a login and over TLS', SLOW, asyn
 
 test('other machines get the console of start -n with a login and over TLS, and its nodes serve only this machine', SLOW, async () => {
   const start = (name: string) => [...START, '-n', '2', '--data', join(folder, name), '--console', '0.0.0.0:0', '--tls']
-  expect(await ottla(start('open'))).toMatchObject({ code: 2, err: expect.stringContaining('only with a login and over TLS') })
+  expect(await ottla(start('open'))).toMatchObject({ code: 2, err: expect.stringContaining('requires a login and TLS') })
   await whileServing<Ready>([...start('guarded'), '--user', USER], async ({ console: url, caFile, nodes }) => {
     const statusWith = (headers: Record<string, string>) => statusOverTls(`https://127.0.0.1:${new URL(url).port}`, caFile, headers)
     expect([await statusWith({}), await statusWith({ authorization: AUTHORIZATION })]).toEqual([401, 200])

@@ -22,7 +22,7 @@ describe('a drained broker', () => {
   })
 
   test('is impossible if there are as many replicas as brokers', () => {
-    expect(() => relocate(located([1, 2, 3]), sites(null, null))).toThrow('t has 3 copies, and there are 2 brokers for them')
+    expect(() => relocate(located([1, 2, 3]), sites(null, null))).toThrow('t has 3 replicas, but only 2 brokers are available')
   })
 })
 

@@ -40,7 +40,7 @@ test.each(Object.entries(WELL))('neither shows a concern for %s', async (_, edit
 
 test('internal topics with too few replicas come with the command that adds replicas', async () => {
   const { terminal } = await shown(BROKEN['few-internal-replicas']![0])
-  expect(terminal).toContain('To have 3: ottla partition reassign -t __consumer_offsets -t _schemas --brokers 1,2,3 -r 3 --execute')
+  expect(terminal).toContain('To get 3 replicas: ottla partition reassign -t __consumer_offsets -t _schemas --brokers 1,2,3 -r 3 --execute')
 })
 
 test('harm that is being done comes before risks, dead letters and advice, whatever its kind', async () => {
@@ -112,7 +112,7 @@ describe('a demoted broker', () => {
 
   test('is named with the partitions that still wait for it', async () => {
     const { terminal } = await shown([demoted('disk'), partition(1, { replicas: [2, 3], isr: [2, 3] })])
-    expect(terminal).toContain('Writes still wait for it where its copy is needed: orders-1.')
+    expect(terminal).toContain('Writes still wait for it where its replica is needed: orders-1.')
   })
 
   test('is one event, and so is its return', () => {

@@ -111,7 +111,7 @@ test('events that differ only in their amounts are folded', () => {
       kind: 'group',
       severity: 'warning',
       subject: { type: 'group', groupId: 'job' },
-      sentence: `Group job falls behind: ${waiting}.`,
+      sentence: `Group job is falling behind: ${waiting}.`,
     }) as const
   const events = withEvents([], ['1 record waits, the oldest for 2.5 h', '1,200 records wait, the oldest for 40 s'].map(behind), 0)
   expect(events.map(({ count }) => count)).toEqual([2])

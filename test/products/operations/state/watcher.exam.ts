@@ -29,7 +29,7 @@ test('a dead broker stays in the state, with the true controller, events and the
   await producer.send({ topic: 'orders', partition: 0, value: 'b' })
   await seen
     .sees(({ summary }) => summary.sentence)
-    .toMatch(/^1 of 3 brokers is down; nothing is lost; 3 partitions have 2 of 3 copies[.;]/)
+    .toMatch(/^1 of 3 brokers is down; nothing is lost; 3 partitions have 2 of 3 replicas in sync[.;]/)
   await seen.sees(({ nodes }) => nodes.filter(({ status }) => status === 'down').map(({ nodeId }) => nodeId)).toEqual([dead])
   await seen.sees(sentences).toContainEqual(expect.stringMatching(`^Broker ${dead} is down`))
   const copies = (state: ClusterState) =>
@@ -95,7 +95,7 @@ test('a user who may read one topic sees it, and the parts that are missing name
   await seen
     .sees(state => state)
     .toMatchObject({
-      summary: { severity: 'ok', sentence: 'The broker is up; nothing that can be seen needs attention.' },
+      summary: { severity: 'ok', sentence: 'The broker is up; nothing visible needs attention.' },
       topics: [{ name: 'orders', recordCount: 0, sizeBytes: null }],
       groups: [],
       quorum: null,

@@ -33,7 +33,7 @@ export const CASES: Readonly<Record<string, Case>> = {
   },
   'a position before the first record': {
     kind: 'before-first-record',
-    sentence: /position before the first record of .*: 2 records were deleted/,
+    sentence: /offset before the first record of .*: 2 records were deleted/,
     async make({ kafka, name }) {
       await kafka.admin().alterGroupOffsets(name, [{ topic: name, partition: 0, offset: 0 }])
       await kafka.admin().deleteRecords([{ topic: name, partition: 0, beforeOffset: 2 }])
@@ -41,7 +41,7 @@ export const CASES: Readonly<Record<string, Case>> = {
   },
   'a poll that takes too long': {
     kind: 'slow-poll',
-    sentence: /a poll takes too long: slow left the group when its max\.poll\.interval\.ms of 1 s was over/,
+    sentence: /a poll takes too long: slow left the group when its max\.poll\.interval\.ms of 1 s expired/,
     async make({ name, member, repeat }) {
       const consumer = member('slow', { maxPollIntervalMs: 1000, heartbeatIntervalMs: 200, autoCommit: false })
       consumer.subscribe([name])

@@ -77,7 +77,7 @@ describe('the first sentence names the cause', () => {
     [
       'a first commit from outside, in a topic that grows',
       empty({ unchangedSince: ago(30), isWritten: true }),
-      'has no member for orders-0, where 9 records wait; but a consumer outside the group may be reading, because a commit came from there.',
+      'has no member for orders-0, where 9 records wait; but a consumer outside the group may be reading, because a non-member committed an offset.',
     ],
     [
       'a member that has left, and that is older than the history',
@@ -92,9 +92,9 @@ describe('the first sentence names the cause', () => {
     [
       'an offset below the start of the log',
       one({ logStartOffset: 45 }),
-      'has its position before the first record of orders-0: 4 records were deleted before it committed them.',
+      'has an offset before the first record of orders-0: 4 records were deleted before it committed them.',
     ],
-    ['an offset above the end of the log', one({ offset: 70, waiting: 0 }), 'stands after the last record of orders-0.'],
+    ['an offset above the end of the log', one({ offset: 70, waiting: 0 }), 'has an offset beyond the end of orders-0.'],
     ['a partition without a leader', one({ hasLeader: false }), 'cannot read orders-0, which has no leader.'],
     [
       'an offset at the start of an open transaction',
@@ -104,22 +104,22 @@ describe('the first sentence names the cause', () => {
     [
       'a member that left when its poll interval was over',
       empty(LONG_WAIT, [left(322, 20)]),
-      'is stalled in orders-0 because a poll takes too long: billing-1 left the group when its max.poll.interval.ms of 5 min was over.',
+      'is stalled in orders-0 because a poll takes too long: billing-1 left the group when its max.poll.interval.ms of 5 min expired.',
     ],
     [
       'a member that left when both its poll interval and its session were over',
       empty(LONG_WAIT, [left(322, 20, { sessionTimeoutMs: 300_000 })]),
-      'is stalled in orders-0 because a poll takes too long, or its member has died: billing-1 left the group when its max.poll.interval.ms of 5 min was over.',
+      'is stalled in orders-0 because a poll takes too long, or its member has died: billing-1 left the group when its max.poll.interval.ms of 5 min expired.',
     ],
     [
       'three members in a row that ended at the same offset',
       empty({}, CRASHES),
-      'is most likely stuck on a record that fails again and again, at offset 41 of orders-0: 3 members in a row began there and left without getting further.',
+      'is most likely stuck on a record that fails again and again, at offset 41 of orders-0: 3 members in a row started there and left without making progress.',
     ],
     [
       'a member that keeps up with its other partition for longer than its poll interval',
       group({ partitions: [partition(LONG_WAIT), partition(KEEPS_UP)] }),
-      'is most likely stuck on a record that fails again and again, at offset 41 of orders-0: billing-1 on 10.0.0.7 goes on polling, but has not got past it for 33 min.',
+      'is most likely stuck on a record that fails again and again, at offset 41 of orders-0: billing-1 on 10.0.0.7 keeps polling, but has not got past it for 33 min.',
     ],
     [
       'the same within its poll interval',
@@ -152,12 +152,12 @@ describe('the first sentence names the cause', () => {
         members: [member(), member('console')],
         partitions: [partition({ memberIds: ['console'], movedAt: [] }), partition(KEEPS_UP)],
       }),
-      'most likely has another program in the same group: console on 10.0.0.7 holds orders-0 and has committed nothing for 60 s, while billing-1 on 10.0.0.7 works.',
+      'most likely has another program in the same group: console on 10.0.0.7 holds orders-0 and has committed nothing for 60 s, while billing-1 on 10.0.0.7 makes progress.',
     ],
     [
       'workers of Kafka Connect under the id of a consumer group',
       group({ kind: 'other', members: [member('connect', { topics: [] })], partitions: [partition({ memberIds: [] })] }),
-      'has another program in the same group: connect on 10.0.0.7 is no consumer, and while it is there no consumer can join.',
+      'has another program in the same group: connect on 10.0.0.7 is not a consumer, and no consumer can join while it is in the group.',
     ],
   ])('%s', (_, evidence, sentence) => {
     expect(causesOf(evidence)[0]?.sentence).toBe(`Group billing ${sentence}`)
@@ -303,7 +303,7 @@ test.each<[string, GroupEvidence, string[]]>([
 test('partitions with the same cause share a sentence, and the gravest cause comes first', () => {
   const partitions = [0, 1, 2, 3, 4].map(number => partition({ partition: number, memberIds: [], logStartOffset: number === 4 ? 42 : 0 }))
   expect(causesOf(group({ state: 'Empty', members: [], partitions })).map(({ sentence }) => sentence)).toEqual([
-    'Group billing has its position before the first record of orders-4, and has no member: 1 record was deleted before it committed it.',
+    'Group billing has an offset before the first record of orders-4, and has no member: 1 record was deleted before it committed it.',
     'Group billing has no member for orders-0, orders-1, orders-2 and 1 more, where 36 records wait.',
   ])
 })
@@ -312,7 +312,7 @@ test('a repair is a command and an action, and control characters of a name stay
   const [cause] = causesOf({ ...empty({}, CRASHES), groupId: 'a\nb' })
   expect(cause!.sentence).toMatch(/^Group a\\nb /)
   expect(cause!.repairs).toContainEqual({
-    sentence: 'Let the group skip the record at offset 41 of orders-0, if its log blames it.',
+    sentence: "Let the group skip the record at offset 41 of orders-0, if the program's log shows that this record fails.",
     command: ['group', 'reset-offsets', 'a\nb', '--topic', 'orders:0', '--to-offset', '42'],
     action: { type: 'move-offset', groupId: 'a\nb', topic: 'orders', partition: 0, offset: 42, isSkip: true },
   })

@@ -156,7 +156,7 @@ const READERS: Readonly<Record<string, Reader>> = {
       }
     },
     healthy: /is reading: /,
-    broken: /falls behind/,
+    broken: /is falling behind/,
     saidWithinMs: 45_000,
     warnsWithinMs: 90_000,
   },
@@ -188,7 +188,7 @@ describe.each(Object.entries(READERS))('%s', (name, reader) => {
     const rows = rowsOf(healthy, name)
     const sentences = rows.flatMap(({ sentence, causes }) => [sentence, ...causes.map(cause => cause.sentence)])
     expect(
-      sentences.filter(sentence => /is stalled|stuck|fails|another program|falls behind|rebalanced|every 2 min/.test(sentence)),
+      sentences.filter(sentence => /is stalled|stuck|fails|another program|is falling behind|rebalanced|every 2 min/.test(sentence)),
     ).toEqual([])
     expect(sentences).toContainEqual(expect.stringMatching(reader.healthy))
   })

@@ -16,7 +16,7 @@ const TARGETS: readonly (readonly [Target, string])[] = [
   ['time', 'a time'],
   ['offset', 'an offset'],
   ['beginning', 'the beginning: read everything again'],
-  ['end', 'the end: skip all that waits'],
+  ['end', 'the end: skip all unread records'],
 ]
 
 interface MoveProps {

@@ -6,8 +6,8 @@ import { CheckField, NumberField, numberOf, TextField, useForm } from '../parts/
 import { headersOf, hexAsBase64 } from '../text/typed.ts'
 import { Change, ChangeButton, Permitted } from './change.tsx'
 
-const HEADERS_HINT = 'One a line, as name=value.'
-const TOMBSTONE = 'No value (a tombstone): a compacted topic then forgets the key'
+const HEADERS_HINT = 'One per line, as name=value.'
+const TOMBSTONE = 'No value (a tombstone): a compacted topic then deletes the key'
 
 export function WriteRecord({ topic }: { readonly topic: string }): VNode {
   const [{ key, value, headers, partition, isTombstone, withSchema }, bind] = useForm({

@@ -63,10 +63,10 @@ function CreateTopic(): VNode {
           label="Partitions"
           min={1}
           placeholder="default"
-          hint="As many consumers can share the work."
+          hint="Up to this many consumers can share the work."
           {...bind('partitions')}
         />
-        <NumberField label="Copies" min={1} placeholder="default" hint="The replication factor." {...bind('copies')} />
+        <NumberField label="Replicas" min={1} placeholder="default" hint="The replication factor." {...bind('copies')} />
         <TextField label="Keep records for" placeholder="default" hint="Such as 12h or 7d." {...bind('retention')} />
       </div>
       <CheckField label="Keep only the last record of each key (compaction)" {...bind('isCompacted')} />
@@ -121,7 +121,7 @@ export function MoveCopies({
   return (
     <Change title={`Move partition ${partition.partition} of ${topic}`} verb="Move" route="/api/partition/reassign" request={request}>
       <fieldset class="row">
-        <legend>Brokers that keep a copy</legend>
+        <legend>Brokers that keep a replica</legend>
         {[...new Set([...brokers, ...present])]
           .sort((a, b) => a - b)
           .map(id => (

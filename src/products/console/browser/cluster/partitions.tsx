@@ -19,8 +19,8 @@ import { SubjectLink, SurroundingsContext } from './surroundings.tsx'
 
 const HEALTH: Readonly<Record<Health, readonly [Severity, string]>> = {
   healthy: ['ok', 'healthy'],
-  'under-replicated': ['warning', 'copies missing'],
-  'under-min-isr': ['critical', 'too few copies'],
+  'under-replicated': ['warning', 'replicas missing'],
+  'under-min-isr': ['critical', 'too few replicas'],
   offline: ['critical', 'no leader'],
 }
 
@@ -38,7 +38,7 @@ const CAUSES: Readonly<Record<CauseKind, string>> = {
 }
 
 export const LAG_HINT = 'Lag: the records that the group has not read yet'
-export const AGE_HINT = 'The age of the oldest record that waits'
+export const AGE_HINT = 'The age of the oldest unread record'
 
 export function HealthBadge({ row: { health, isStuck } }: { readonly row: Pick<PartitionState, 'health' | 'isStuck'> }): VNode {
   if (isStuck) return <Badge severity="critical">writes stuck</Badge>
@@ -55,7 +55,7 @@ export function Partitions({ partitions, demotedBrokers }: PartitionsProps): VNo
   const columns: Column<PartitionState>[] = [
     { title: 'Partition', width: 5.5, cell: ({ partition }) => <strong>{partition}</strong> },
     { title: 'Health', width: 9.5, cell: row => <HealthBadge row={row} /> },
-    { title: 'Copies', cell: partition => <Copies partition={partition} demotedBrokers={demotedBrokers} /> },
+    { title: 'Replicas', cell: partition => <Copies partition={partition} demotedBrokers={demotedBrokers} /> },
     { title: 'First offset', width: 7.5, isFigure: true, cell: ({ logStartOffset }) => count(logStartOffset) },
     { title: 'Next offset', width: 7.5, isFigure: true, hint: 'The high watermark', cell: ({ highWatermark }) => count(highWatermark) },
     {

@@ -83,7 +83,7 @@ function Group({ details: { group, causes, lags, members, partitions } }: { read
       )}
       <Panel title="Partitions">
         {partitions.total === 0 ? (
-          <Empty title="The group has no position yet.">It gets one in each partition when a member commits an offset.</Empty>
+          <Empty title="The group has no committed offset yet.">It gets one in each partition when a member commits an offset.</Empty>
         ) : (
           <Surrounded by={{ positionControls: position => <PositionControls group={groupId} position={position} causes={causes} /> }}>
             <Positions group={{ causes, members, partitions: partitions.rows }} />
@@ -93,7 +93,9 @@ function Group({ details: { group, causes, lags, members, partitions } }: { read
       </Panel>
       <Panel title="Members">
         {members.length === 0 ? (
-          <Empty title="No consumer of this group runs now.">The group keeps its positions, and the next member goes on from there.</Empty>
+          <Empty title="No consumer of this group is running.">
+            The group keeps its offsets, and the next member continues from there.
+          </Empty>
         ) : (
           <Table label="Members" columns={MEMBER_COLUMNS} rows={members} keyOf={({ memberId }) => memberId} />
         )}

@@ -94,7 +94,7 @@ function Now({ status, isDisconnected }: { readonly status: ClusterStatus; reado
           {events.length > 0 ? (
             <Events events={first('events', events)} />
           ) : (
-            <Empty title="Nothing has happened yet.">Brokers that go or come, new leaders and new topics will be listed here.</Empty>
+            <Empty title="Nothing has happened yet.">Brokers that leave or join, new leaders and new topics will be listed here.</Empty>
           )}
         </Panel>
       </div>

@@ -29,7 +29,7 @@ export function TopicsPage(): VNode {
   return (
     <Page
       title="Topics"
-      about="A topic is a named list of records. It is split into partitions, and each of these has copies."
+      about="A topic is a named list of records. It is split into partitions, and each of these has replicas."
       actions={<CreateTopicButton />}
     >
       <div class="stack">
@@ -62,7 +62,7 @@ function Topics({ list, sort }: { readonly list: TopicList; readonly sort: Sort 
     { title: 'Topic', sort: by('name'), cell: ({ name }) => <a href={hrefOf('topics', name)}>{name}</a> },
     { title: 'Health', width: 9.5, sort: by('health'), cell: row => <HealthBadge row={row} /> },
     { title: 'Partitions', width: 6, isFigure: true, cell: ({ partitionCount }) => count(partitionCount) },
-    { title: 'Copies', width: 5, isFigure: true, hint: 'The replication factor', cell: ({ replicationFactor }) => replicationFactor },
+    { title: 'Replicas', width: 6, isFigure: true, hint: 'The replication factor', cell: ({ replicationFactor }) => replicationFactor },
     { title: 'Records', width: 8, isFigure: true, sort: by('records'), cell: ({ recordCount }) => count(recordCount) },
     { title: 'Per second', width: 7.5, isFigure: true, sort: by('rate'), cell: ({ recordsPerSecond }) => rate(recordsPerSecond) },
     { title: 'Size', width: 6, isFigure: true, sort: by('size'), cell: ({ sizeBytes }) => size(sizeBytes) },

@@ -81,7 +81,7 @@ function scrollToList({ currentTarget }: Event): void {
 
 export function NoMatch({ noun }: { readonly noun: string }): VNode {
   return (
-    <Empty title={`No ${noun} fits the search.`}>
+    <Empty title={`No ${noun} matches the search.`}>
       <a href={withParameters({ search: '', page: '' })}>Show all</a>
     </Empty>
   )

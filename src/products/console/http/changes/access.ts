@@ -23,7 +23,7 @@ export async function addAcl(context: Context, request: RequestOf<'addAcl'>): Pr
     text: aclRow(acl).sentence,
     warnings: [
       ...(present.length === 0 && allowsWithoutAcl !== 'false' ? [first] : []),
-      ...(acl.permission === 'DENY' ? ['It wins against every ACL that allows the same.'] : []),
+      ...(acl.permission === 'DENY' ? ['It overrides every ACL that allows the same operation.'] : []),
     ],
     command: commandOf(context, 'add', acl),
     execute: () => admin.createAcls([acl], CHANGING),

@@ -47,7 +47,7 @@ async function elect(admin: Admin, partitions: readonly TopicPartition[]): Promi
 export async function moveCopies({ client, setup }: Context, { topic, partition, replicas }: RequestOf<'moveCopies'>): Promise<Plan> {
   const { admin } = client
   const now = (await client.partitionsOf(topic, [partition]))[0]!
-  if (new Set(replicas).size < replicas.length) throw new OperationError('invalid', 'A broker can have only one copy of a partition.')
+  if (new Set(replicas).size < replicas.length) throw new OperationError('invalid', 'A broker can have only one replica of a partition.')
   const brokers = await Promise.all(replicas.map(async id => (await requireBroker(admin, id)).broker))
   const down = brokers.filter(({ nodeId, isFenced }) => isFenced && !now.replicas.includes(nodeId)).map(({ nodeId }) => nodeId)
   const first = replicas[0]!
@@ -64,10 +64,10 @@ export async function moveCopies({ client, setup }: Context, { topic, partition,
   const later = `is its preferred leader once it ${isDemoted ? 'is no longer demoted' : 'has caught up'}`
   const leader = now.leaderId === first ? 'stays its leader' : elects ? 'becomes its leader' : later
   return {
-    text: `The copies of ${nameOf(move)} move from brokers ${now.replicas.join(', ')} to ${replicas.join(', ')}. Broker ${first} ${leader}.`,
+    text: `The replicas of ${nameOf(move)} move from brokers ${now.replicas.join(', ')} to ${replicas.join(', ')}. Broker ${first} ${leader}.`,
     warnings: [
       ...(replicas.length < now.replicas.length
-        ? [`It keeps ${replicas.length} of its ${now.replicas.length} copies, so it survives fewer failures.`]
+        ? [`It keeps ${replicas.length} of its ${now.replicas.length} replicas, so it survives fewer failures.`]
         : []),
       ...(down.length > 0 ? [`The move cannot finish while broker ${listed(down)} is down.`] : []),
     ],
@@ -82,7 +82,7 @@ export async function moveCopies({ client, setup }: Context, { topic, partition,
 export async function drainNode({ client, setup }: Context, { node }: RequestOf<'startNode'>): Promise<Plan> {
   const moves = await planDrain(client.admin, node)
   return {
-    text: `${counted(moves.length, 'partition')} ${verb(moves.length, 'moves its copy', 'move their copies')} off broker ${node}. It is not stopped.`,
+    text: `${counted(moves.length, 'partition')} ${verb(moves.length, 'moves its replica', 'move their replicas')} off broker ${node}. It is not stopped.`,
     details: moves.map(move => `${nameOf(move)}: from ${move.from.join(', ')} to ${move.replicas.join(', ')}`),
     warnings: moves.length === 0 ? [] : ['The records are copied at full speed. To limit that, use the command with --throttle.'],
     command: ottla(setup, 'node drain', { names: [String(node)], options: { '--execute': true } }),
@@ -115,7 +115,7 @@ export function pauseNode(context: Context, { node }: RequestOf<'startNode'>): P
 export async function resumeNode(context: Context, { node }: RequestOf<'startNode'>): Promise<Plan> {
   const { cluster, state } = await localNode(context, node)
   if (state !== 'paused') throw new OperationError('refused', `Broker ${node} is not paused.`)
-  return { text: `Broker ${node} goes on, and catches up with the others.`, ...processChange(cluster, 'resume', node) }
+  return { text: `Broker ${node} resumes, and catches up with the others.`, ...processChange(cluster, 'resume', node) }
 }
 
 async function takeAway(context: Context, { action, node, text }: { action: ProcessAction; node: number; text: string }): Promise<Plan> {
@@ -133,9 +133,11 @@ async function takeAway(context: Context, { action, node, text }: { action: Proc
     text,
     warnings: [
       ...(left * 2 > nodes.length ? [] : [`That leaves ${left} of ${nodes.length} brokers. Without a majority the cluster stops working.`]),
-      ...(alone.length === 0 ? [] : [`Partitions of ${listed(alone.map(({ name }) => name))} have no other copy in sync, and go offline.`]),
+      ...(alone.length === 0
+        ? []
+        : [`Partitions of ${listed(alone.map(({ name }) => name))} have no other replica in sync, and go offline.`]),
       ...demoted.map(
-        id => `Broker ${id} is demoted. Writes that need its copy then wait until it has caught up, and are as slow as it is.`,
+        id => `Broker ${id} is demoted. Writes that need its replica then wait until it has caught up, and are as slow as it is.`,
       ),
       ...(context.setup.servedBy === node ? ['This console is served by that broker, and stops with it.'] : []),
     ],
@@ -154,7 +156,7 @@ async function localNode({ setup: { localCluster: cluster } }: Context, nodeId: 
   const nodes = (await cluster?.nodes()) ?? []
   const state = nodes.find(each => each.nodeId === nodeId)?.state
   if (cluster === undefined || state === undefined)
-    throw new OperationError('not-found', `Node ${nodeId} is no node of a cluster that \`ottla start -n\` runs on this machine.`)
+    throw new OperationError('not-found', `Node ${nodeId} is not part of a cluster that \`ottla start -n\` runs on this machine.`)
   return { cluster, state, nodes }
 }
 

@@ -84,9 +84,9 @@ export async function skipRecord(context: Context, { group: groupId, topic, part
   // Markers of transactions and gaps may lie between the group's offset and its next record.
   const record = await firstRecord(context, { topic, partition, offset: from ?? 0 })
   if (from == null) throw new OperationError('refused', `${group} has no offset in ${place}.`)
-  if (record === undefined) throw new OperationError('refused', `No record of ${place} waits for group ${plainText(groupId)}.`)
+  if (record === undefined) throw new OperationError('refused', `Group ${plainText(groupId)} has no unread record in ${place}.`)
   if (offset !== undefined && offset !== from && offset !== record.offset)
-    throw new OperationError('refused', `${group} stands at offset ${from} of ${place} by now, not at ${offset}.`)
+    throw new OperationError('refused', `${group} is now at offset ${from} of ${place}, not at ${offset}.`)
   const options = { '--topic': withPartitions(topic, [partition]), '--to-offset': record.offset + 1, '--execute': true }
   return {
     ...(await resetBy(context, await planTo({ type: 'offset', offset: record.offset + 1 }))),
@@ -121,8 +121,8 @@ export async function abortTransaction(context: Context, request: RequestOf<'abo
   const open = await client.admin.listOpenTransactions([{ topic, partition }])
   if (!open.some(each => each.startOffset === startOffset)) throw new OperationError('not-found', `No open transaction begins at ${where}.`)
   return {
-    text: `The transaction that begins at ${where} is aborted there. Consumers with read_committed leave out its records, and go on.`,
-    warnings: ['This is only for a transaction that hangs. One whose producer still works would lose a part of its records.'],
+    text: `The transaction that begins at ${where} is aborted there. Consumers with read_committed skip its records, and continue.`,
+    warnings: ['Do this only for a hanging transaction. If its producer is still working, the transaction loses some of its records.'],
     command: ottla(setup, 'transaction abort', {
       options: { '--topic': withPartitions(topic, [partition]), '--start-offset': startOffset },
     }),
@@ -135,7 +135,7 @@ async function abortById({ client, setup }: Context, transactionalId: string): P
   const [found] = (await client.admin.describeTransactions([transactionalId]).catch(unless('not-found'))) ?? []
   if (found?.state !== 'Ongoing') throw new OperationError('not-found', `The transactional id ${name} has no open transaction.`)
   return {
-    text: `The transaction of ${name} is aborted. Consumers with read_committed leave out its records, and go on.`,
+    text: `The transaction of ${name} is aborted. Consumers with read_committed skip its records, and continue.`,
     details: found.partitions.map(nameOf),
     warnings: ['Its producer is fenced: it fails with PRODUCER_FENCED, and has to start again.'],
     command: ottla(setup, 'transaction abort', { names: [transactionalId] }),

@@ -111,7 +111,7 @@ async function likeBefore({ client }: Context, given: Bytes, before: Buffer | nu
   const schema = id === undefined ? undefined : await client.schemas.withId(id).catch(unless('not-found'))
   const text = schema === undefined ? before : schema.type === 'JSON' ? before.subarray(SCHEMA_PREFIX_BYTES) : undefined
   if (text !== undefined && !isUtf8(text) && given.includes('\ufffd'))
-    throw new OperationError('invalid', 'The record has bytes that are no text, and the text would change them. Edit it as hex.')
+    throw new OperationError('invalid', 'The record has bytes that are not text, and editing it as text would change them. Edit it as hex.')
   return schema === undefined ? bytesOf(given) : encode(schema, given, before)
 }
 

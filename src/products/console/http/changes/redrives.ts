@@ -59,9 +59,11 @@ export class Redrives {
   /** Resolves when the redrive is done, or has run for a while. Rejects if it fails until then. */
   async begin(options: RedriveOptions, selected: number): Promise<void> {
     const { topic } = options
-    if (this.runOf(topic)?.state === 'running') throw new OperationError('refused', `A redrive of ${topic} is under way. Wait for its end.`)
+    if (this.runOf(topic)?.state === 'running')
+      throw new OperationError('refused', `A redrive of ${topic} is in progress. Wait until it finishes.`)
     for (const [name, { state }] of this.#runs) if (this.#runs.size >= MOST_TOPICS && state !== 'running') this.#runs.delete(name)
-    if (this.#runs.size >= MOST_TOPICS) throw new OperationError('limit', `${MOST_TOPICS} redrives are under way. Wait for the end of one.`)
+    if (this.#runs.size >= MOST_TOPICS)
+      throw new OperationError('limit', `${MOST_TOPICS} redrives are in progress. Wait until one finishes.`)
     const note = (change: Partial<RedriveRun>) => this.#runs.set(topic, { ...this.#runs.get(topic)!, ...change })
     note({ state: 'running', sent: 0, selected, error: null })
     let failure: unknown
@@ -110,13 +112,13 @@ export async function sendBack({ env, client, setup, signal }: Context, { topic,
     text:
       selected === 0
         ? outdated.length > 0
-          ? `No record of ${topic} goes back.`
+          ? `No record of ${topic} will be sent back.`
           : `No such record of ${topic} waits to be sent back.`
         : `${counted(selected, 'record')} ${verb(selected, 'goes', 'go')} back to ${origins}${pace}.`,
     details: kinds.map(({ count, error, origin }) => `${counted(count, 'record')} of ${origin}: ${plainText(error)}`),
     warnings: [
       ...warnings,
-      ...(selected === 0 ? [] : [`Every group that reads ${origins} gets them, also one in which they have not failed.`]),
+      ...(selected === 0 ? [] : [`Every group that reads ${origins} gets them, including groups in which they did not fail.`]),
       ...(alreadySent === 0 ? [] : [`Sent back before, and left out: ${counted(alreadySent, 'record')}.`]),
       ...unsendable.map(({ reason, count }) => `${counted(count, 'record')} cannot be sent: ${reason}`),
     ],

@@ -24,7 +24,7 @@ export async function createTopic({ client, setup, env }: Context, request: Requ
   const configs = Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, plainValue(key, value)]))
   const topic = { name, configs, ...(partitions && { numPartitions: partitions }), ...(replicationFactor && { replicationFactor }) }
   const planned = (await client.admin.createTopics([topic], { validateOnly: true }))[0]!
-  const copies = planned.replicationFactor === 1 ? '1 copy' : `${planned.replicationFactor} copies`
+  const copies = counted(planned.replicationFactor, 'replica')
   // A broker tells its defaults only to users who may see settings.
   const shape = planned.numPartitions > 0 ? ` with ${counted(planned.numPartitions, 'partition')}, and ${copies} of each` : ''
   const options = { '--partitions': partitions, '--replication-factor': replicationFactor, '--set': assignments(settings) }
@@ -67,7 +67,10 @@ export async function emptyTopic(context: Context, { topic, partitions: chosen }
     throw new OperationError('unreachable', `Partition ${offline.partition} of ${topic} has no leader at the moment.`)
   const { settings = [] } = (await describeSettings(context, { topic }).catch(unless('denied'))) ?? {}
   if (settings.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact') && !value.includes('delete')))
-    throw new OperationError('refused', 'Records of a compacted topic cannot be deleted. They go when a newer record has their key.')
+    throw new OperationError(
+      'refused',
+      'Records of a compacted topic cannot be deleted. Compaction removes them when a newer record has their key.',
+    )
   const ranges = await client.admin.progress.rangesOf(partitions.map(({ partition }) => ({ topic, partition })))
   const cuts = partitions.map(({ partition }, i) => ({ partition, ...ranges[i]! })).filter(({ start, end }) => start < end)
   const count = cuts.reduce((sum, { start, end }) => sum + end - start, 0)

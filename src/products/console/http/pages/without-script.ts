@@ -83,7 +83,7 @@ async function topic(
   const partitions = details.partitions.rows.map(row => [row.partition, row.logStartOffset, row.highWatermark, row.leaderId])
   return [
     name,
-    found.length > 0 ? records(found) : Object.keys(selection).length > 0 ? 'No record fits.' : 'There is no record.',
+    found.length > 0 ? records(found) : Object.keys(selection).length > 0 ? 'No record matches.' : 'There is no record.',
     `Partitions (${details.topic.partitionCount})\n${table('Partition Start End Leader', partitions, '')}`,
     table(
       'Group Lag',

@@ -95,7 +95,10 @@ export function refuseUnfitOperation(
     throw new OperationError('invalid', `resourceType must be one of ${Object.keys(RESOURCE_TYPES).map(wordOf).join(', ')}.`)
   const known = [...(o.orAll ? ['all'] : []), ...type.operations.map(wordOf)]
   if (!known.includes(operation))
-    throw new OperationError('invalid', `There is no ${plainText(operation)} on a ${resourceType}. Operations there: ${known.join(', ')}.`)
+    throw new OperationError(
+      'invalid',
+      `${plainText(operation)} is not an operation on a ${resourceType}. Valid operations: ${known.join(', ')}.`,
+    )
 }
 
 export async function checkAccess({ client: { admin } }: Context, question: RequestOf<'checkAccess'>): Promise<AccessAnswer> {

@@ -36,7 +36,7 @@ export function parseField(text: string): Field {
   const [, part = 'value', rest = `.${text}`] = /^(key|value)($|[.[].*)/s.exec(text) ?? []
   const found = [...rest.matchAll(STEP)]
   if (found.map(([step]) => step).join('') !== rest)
-    throw new OperationError('invalid', `${plainText(text)} is no field. Some are: key, value.total, value.items[0].sku, header.source.`)
+    throw new OperationError('invalid', `${plainText(text)} is not a field. Some are: key, value.total, value.items[0].sku, header.source.`)
   return { part: part === 'key' ? 'key' : 'value', steps: found.map(([, name, index, odd]) => name ?? odd ?? Number(index)) }
 }
 

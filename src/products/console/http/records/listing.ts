@@ -139,6 +139,6 @@ function encodeRows(letter: string, rows: readonly (readonly number[])[]): strin
 function decodeRows(text: string, letter: RegExp, width: number): number[][] {
   const rows = (text.length === 1 ? [] : text.slice(1).split('_')).map(row => row.split('.'))
   const isRow = (row: readonly string[]) => row.length === width && row.every(digits => /^[\da-z]{1,10}$/.test(digits))
-  if (!letter.test(text) || !rows.every(isRow)) throw new OperationError('invalid', 'The cursor is none that this route has given.')
+  if (!letter.test(text) || !rows.every(isRow)) throw new OperationError('invalid', 'The cursor did not come from this route.')
   return rows.map(row => row.map(digits => Number.parseInt(digits, 36)))
 }

@@ -34,7 +34,7 @@ const HANDLERS: { readonly [Name in RouteName as KindOf<Name> extends 'session' 
   watchReads,
 }
 
-const EXECUTE = { execute: optional(flag('Make the change. Without it, the answer only says what would happen')) }
+const EXECUTE = { execute: optional(flag('Make the change. Without it, the response only says what would happen')) }
 
 export const ROUTES: readonly Route[] = Object.entries(CONTRACT).map(([name, { request, ...row }]) => {
   const schema = struct({ ...request, ...(row.kind === 'change' && EXECUTE) })

@@ -98,7 +98,7 @@ export class Clients {
     if (this.#entries.size >= MOST_USERS)
       throw new OperationError(
         'limit',
-        `${MOST_USERS} users are working with this console. Try again in some minutes, or use another node.`,
+        `${MOST_USERS} users are working with this console. Try again in a few minutes, or use another node.`,
       )
     const entry: Entry = { opening: this.#open(credentials), usedAtMs: 0 }
     this.#entries.set(key, entry)
@@ -119,7 +119,7 @@ export class Clients {
     const { mechanisms } = this.#setup
     for (const mechanism of mechanisms) if (await this.#accepts({ mechanism, ...credentials })) return { mechanism, ...credentials }
     const tried = mechanisms.map(name => name.toUpperCase()).join(', ')
-    throw new OperationError('login', `The cluster does not accept this user with this password. It was asked by ${tried}.`)
+    throw new OperationError('login', `The cluster does not accept this user with this password. Mechanisms tried: ${tried}.`)
   }
 
   /** @throws if no broker answers */

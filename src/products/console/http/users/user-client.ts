@@ -51,7 +51,7 @@ export class UserClient {
     const { partitions } = described
     const missing = chosen.find(partition => partition >= partitions.length)
     if (missing !== undefined)
-      throw new OperationError('not-found', `Topic ${topic} has no partition ${missing}: it has ${partitions.length}, counted from 0.`)
+      throw new OperationError('not-found', `Topic ${topic} has no partition ${missing}: it has ${partitions.length}, numbered from 0.`)
     return chosen.length === 0 ? partitions : partitions.filter(({ partition }) => chosen.includes(partition))
   }
 

@@ -93,7 +93,11 @@ function unhealthyOf({ topics, nodes }: Rows): Unhealthy[] {
     const [partitions, noun] = own.length > 0 ? [own, 'partition'] : [all, 'internal partition']
     if (partitions.length === 0) return []
     const copies = partitions.every(each => each.copies === partitions[0]!.copies) ? partitions[0]!.copies : 'not all their'
-    const lack = { offline: 'no leader', 'under-min-isr': 'too few copies to take writes', 'under-replicated': `${copies} copies` }[health]
+    const lack = {
+      offline: 'no leader',
+      'under-min-isr': 'too few in-sync replicas to accept writes',
+      'under-replicated': `${copies} replicas in sync`,
+    }[health]
     return [{ health, clause: `${counted(partitions.length, noun)} ${verb(partitions.length, 'has', 'have')} ${lack}`, partitions }]
   })
 }

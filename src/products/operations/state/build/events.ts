@@ -157,6 +157,6 @@ function deadLetterEvents(before: Rows, after: Rows): Happening[] {
       kind: 'dead-letters',
       severity: 'warning',
       subject: { type: 'dead-letters', topic },
-      sentence: `Dead letters came to ${topic}.`,
+      sentence: `Dead letters arrived in ${topic}.`,
     }))
 }

@@ -205,8 +205,8 @@ interface Condition extends Pick<GroupState, 'lag' | 'lagSeconds' | 'trend'> {
 
 /** The rest of the sentence about a group without a cause. */
 function conditionOf(context: GroupContext, { group, evidence, lag, lagSeconds, trend }: Condition): string {
-  if (group.problem !== null) return `cannot be looked at. ${group.problem.sentence}`
-  if (group.updatedAt === 0) return 'has not been looked at yet.'
+  if (group.problem !== null) return `cannot be inspected. ${group.problem.sentence}`
+  if (group.updatedAt === 0) return 'has not been checked yet.'
   if (isRedriveGroup(group.groupId)) return 'keeps the position of ottla redrive in a dead letter topic.'
   if (group.kind === 'other') return `has ${counted(group.members.length, 'member')} and reads no topics.`
   const isEmpty = group.members.length === 0
@@ -219,8 +219,8 @@ function conditionOf(context: GroupContext, { group, evidence, lag, lagSeconds, 
       : 'is up to date: no record waits for it.'
   const age = lagSeconds === null || lagSeconds === 0 ? '' : `, the oldest for ${duration(lagSeconds * 1000)}`
   const waiting = `${counted(lag, 'record')} ${verb(lag, 'waits', 'wait')}${age}`
-  if (trend === 'growing') return `falls behind: ${waiting}, and the lag grows.`
-  if (trend === 'shrinking') return `catches up: ${waiting}.`
+  if (trend === 'growing') return `is falling behind: ${waiting}, and the lag is growing.`
+  if (trend === 'shrinking') return `is catching up: ${waiting}.`
   if (intervalMs !== null && intervalMs >= SLOW_COMMITS_MS) return `is reading, and commits every ${duration(intervalMs)}: ${waiting}.`
   if (outside.length > 0 && intervalMs === null) {
     const agoMs = context.now - Math.max(...outside.map(({ unchangedSince }) => unchangedSince))

@@ -22,8 +22,8 @@ export function judge(rows: Rows, facts: ClusterFacts): Pick<ClusterState, 'summ
   const adviceCount = concerns.length - problems.length
   if (adviceCount > 0) clauses.push(`${counted(adviceCount, 'setting')} ${verb(adviceCount, 'is', 'are')} worth a check`)
   const isWhole = Object.values(rows.parts).every(part => part.problem === null)
-  if (facts.unseenShare > 0) clauses.push('not all topics and groups have been looked at yet')
-  else if (concerns.length === 0) clauses.push(isWhole ? 'nothing needs attention' : 'nothing that can be seen needs attention')
+  if (facts.unseenShare > 0) clauses.push('not all topics and groups have been checked yet')
+  else if (concerns.length === 0) clauses.push(isWhole ? 'nothing needs attention' : 'nothing visible needs attention')
   return {
     summary: { severity: problems[0]?.severity ?? 'ok', sentence: sentence(clauses.join('; ')) },
     concerns: concerns.slice(0, MOST_CONCERNS),
@@ -54,7 +54,7 @@ function clausesOf({ nodes, brokers, demoted, unhealthy, stalls, troubledGroups 
     ...clause(subjects('disk'), 'disk'),
     ...clause(subjects('node'), 'node'),
     ...clause(Math.max(troubledGroups.length, subjects('group')), 'group'),
-    ...clause(ofKind('transaction').length, 'open transaction', 'holds readers back', 'hold readers back'),
+    ...clause(ofKind('transaction').length, 'open transaction', 'blocks consumers', 'block consumers'),
     ...clause(subjects('dead-letters'), 'topic', 'has dead letters', 'have dead letters'),
     ...clause(ofKind('settings').length, 'setting'),
   ]

@@ -77,7 +77,7 @@ function abort(transactionalId: string): Repair {
 
 function abortHanging({ topic, partition }: PartitionFacts, startOffset: number): Repair {
   return {
-    sentence: 'No coordinator is going to end the transaction, so abort it. Its records are dropped.',
+    sentence: 'The transaction is hanging: no coordinator will end it, so abort it. Its records are dropped.',
     command: ['transaction', 'abort', '--topic', `${topic}:${partition}`, '--start-offset', String(startOffset)],
     action: { type: 'abort-hanging-transaction', topic, partition, startOffset },
   }
@@ -85,7 +85,7 @@ function abortHanging({ topic, partition }: PartitionFacts, startOffset: number)
 
 const FIND_OUT: Repair = {
   sentence:
-    'No coordinator has listed the transaction for this user. Find out whether it hangs, as a user who may describe all transactions.',
+    'This user cannot see the transaction on any coordinator. To find out whether it hangs, check as a user who may describe all transactions.',
   command: ['transaction', 'list', '--hanging'],
   action: null,
 }

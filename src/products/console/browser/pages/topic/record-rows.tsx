@@ -144,7 +144,7 @@ function progressOf(list: ListState, { isFiltered, isForwards }: Kind): string {
 
 function NoRecords({ isFiltered, isForwards }: Kind): VNode {
   const later = isForwards ? 'Choose an earlier start, or none.' : 'New ones appear here as they are written.'
-  if (isFiltered) return <Empty title="No record fits the filter.">{later}</Empty>
+  if (isFiltered) return <Empty title="No record matches the filter.">{later}</Empty>
   return <Empty title="There is no record to show.">A record has a value, and may have a key and headers. {later}</Empty>
 }
 

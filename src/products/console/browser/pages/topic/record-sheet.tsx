@@ -70,7 +70,7 @@ function Whole({
         </Notice>
       )}
       <Bytes title="Key" bytes={key} none="It has no key." />
-      <Bytes title="Value" bytes={value} none="It has no value. Such a tombstone makes a compacted topic forget the key." />
+      <Bytes title="Value" bytes={value} none="It has no value. Such a tombstone makes a compacted topic delete the key." />
       <section class="stack tight">
         <h3>Headers</h3>
         {headers.length === 0 ? (

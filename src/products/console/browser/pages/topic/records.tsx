@@ -110,7 +110,7 @@ function ChoiceForm({
           Find
         </button>
         {refusal === undefined ? (
-          <a class="button" href={exportHref} download title="All records that fit, as lines of JSON">
+          <a class="button" href={exportHref} download title="All records that match, as lines of JSON">
             <Icon name="download" />
             Export
           </a>

@@ -12,9 +12,9 @@ import { UNKNOWN } from '../../text/amounts.ts'
 /** The settings that people look for. They follow the changed ones. */
 const MEANINGS: ReadonlyMap<string, string> = new Map([
   ['retention.ms', 'How long records are kept'],
-  ['retention.bytes', 'How large a partition may grow before its oldest records go'],
-  ['cleanup.policy', 'delete: old records go. compact: the last record of each key stays'],
-  ['min.insync.replicas', 'How many copies must have a record before a write with acks=all succeeds'],
+  ['retention.bytes', 'How large a partition may grow before its oldest records are deleted'],
+  ['cleanup.policy', 'delete: old records are deleted. compact: the last record of each key stays'],
+  ['min.insync.replicas', 'How many replicas must have a record before a write with acks=all succeeds'],
   ['max.message.bytes', 'The largest batch of records that a producer may write'],
   ['compression.type', 'How batches are stored. producer: as they were sent'],
 ])

@@ -52,7 +52,7 @@ export function TopicPage({ topic, tab, record }: TopicProps): VNode {
     'Per second': rate(row?.recordsPerSecond),
     Size: size(row?.sizeBytes),
     Partitions: count(row?.partitionCount),
-    Copies: count(row?.replicationFactor),
+    Replicas: count(row?.replicationFactor),
   }
   return (
     <Permitted topic={topic}>
@@ -134,7 +134,7 @@ function PartitionsTab({ details: { topic, partitions, brokers, demotedBrokers }
   return (
     <>
       <div class="beside">
-        <p class="quiet">A partition keeps its records in order. One copy leads; the others follow, and take over if its broker dies.</p>
+        <p class="quiet">A partition keeps its records in order. One replica leads; the others follow, and take over if its broker dies.</p>
         <div class="row">
           {brokers.length > 1 && (
             <ChangeButton route="/api/partition/elect" dialog={<ElectLeaders topic={topic.name} />}>
