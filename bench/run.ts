@@ -76,7 +76,7 @@ const wanted = values.only?.split(',').flatMap(name => (name === 'faults' ? FAUL
 const unknown = wanted.filter(name => !NAMES.includes(name))
 if (unknown.length > 0) refuse(`--only ${unknown.join(',')}: there are ${NAMES.join(', ')}`)
 const rounds = values.rounds === undefined ? undefined : Number(values.rounds)
-if (rounds !== undefined && !(Number.isInteger(rounds) && rounds > 0)) refuse(`--rounds ${values.rounds}: a number from 1 on`)
+if (rounds !== undefined && !(Number.isInteger(rounds) && rounds > 0)) refuse(`--rounds ${values.rounds}: a number of 1 or more`)
 const tieredGigabytes = values['tiered-gb'] === undefined ? undefined : Number(values['tiered-gb'])
 if (tieredGigabytes !== undefined && !(tieredGigabytes >= 0.1)) refuse(`--tiered-gb ${values['tiered-gb']}: a number from 0.1 on`)
 const against = values.against === undefined ? undefined : resolve(values.against)

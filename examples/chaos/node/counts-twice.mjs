@@ -5,7 +5,7 @@ import { eachOrder, isRepaired } from './shop.mjs'
 const redis = new Redis(String(process.env['REDIS_URL'])).on('error', error => console.error(error.message))
 
 // Advice: make each write safe to repeat. Give it a key made of the record's id,
-// Advice: or store the record's offset in the same atomic step and skip the offsets that its partition has passed
+// Advice: or store the record's offset in the same atomic step and skip the offsets that are already processed
 const COUNT_ONCE = `
   if tonumber(ARGV[2]) > tonumber(redis.call('HGET', KEYS[2], ARGV[1]) or -1) then
     redis.call('HSET', KEYS[2], ARGV[1], ARGV[2])

@@ -6,7 +6,7 @@ from orders import order_ids
 from shop import REPAIRED
 
 database = psycopg.connect(autocommit=True)
-# Advice: keep the tables at a start, as CREATE TABLE IF NOT EXISTS does
+# Advice: keep the tables on startup, as CREATE TABLE IF NOT EXISTS does
 if not REPAIRED:
     database.execute("DROP TABLE IF EXISTS shipments")
 database.execute("CREATE TABLE IF NOT EXISTS shipments (order_id bigint)")

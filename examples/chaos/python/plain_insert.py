@@ -5,7 +5,7 @@ import psycopg
 from orders import order_ids
 from shop import REPAIRED
 
-# Advice: expect each record to come again, and insert its row with ON CONFLICT DO NOTHING
+# Advice: expect each record to be redelivered, and insert its row with ON CONFLICT DO NOTHING
 INSERT = "INSERT INTO stock_moves VALUES (%s)" + (" ON CONFLICT DO NOTHING" if REPAIRED else "")
 
 database = psycopg.connect(autocommit=True)

@@ -39,7 +39,7 @@ def test_a_failed_wait_shows_the_line_of_the_test_and_the_state(run_pytest):
         "asyncio_default_fixture_loop_scope=function",
     )
     result.assert_outcomes(failed=2)
-    result.stdout.fnmatch_lines([">*kafka.next(*", "E*WaitTimeoutError: None of 1 unread record fits*", "E*seen*"])
+    result.stdout.fnmatch_lines([">*kafka.next(*", "E*WaitTimeoutError: None of 1 unread record matches*", "E*seen*"])
     result.stdout.no_re_match_line(r".*(ottla|futures)/\w+\.py")
 
 

@@ -26,7 +26,7 @@ const LOGINS = { components: { securitySchemes: { user: { type: 'http', scheme: 
 
 export function openApi(routes: readonly DescribedRoute[], { info, failure, hasLogins }: DescribedInterface): object {
   const refused = {
-    description: 'The request was refused. `error` says why, and what is right',
+    description: 'The request was refused. `error` says why, and what was expected',
     content: { 'application/json': { schema: failure } },
   }
   const paths: Record<string, Record<string, object>> = {}

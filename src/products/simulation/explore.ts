@@ -35,7 +35,7 @@ export async function explore(test: SimulatedTest): Promise<void> {
   const onlySeed = wholeVariable('OTTLA_SEED')
   const calm = await runTwice(test, CALM, { seeksEarlyFunctions: true })
   if (calm.failure !== undefined) throw await explained(test, calm)
-  for (const warning of [...calm.causes, ...calm.warnings]) warn(test, `without drawn faults, ${warning}`)
+  for (const warning of [...calm.causes, ...calm.warnings]) warn(test, `without random faults, ${warning}`)
   const seeds = seedsAfter(test, calm)
   const kept = test.settings.keepFailures ? keptRuns(test.file, test.key) : []
   if (onlySeed === 0) return replay(test, CALM)
@@ -46,7 +46,7 @@ export async function explore(test: SimulatedTest): Promise<void> {
   if (failed !== undefined) throw await explained(test, failed)
   if (withoutFault === 0 || test.settings.faults.length === 0) return
   if (withoutFault === count) throw new Error(noFaultMessage(test.settings.faults))
-  warn(test, `no drawn fault happened in ${withoutFault} of ${count} seeds.`)
+  warn(test, `no random fault happened in ${withoutFault} of ${count} seeds.`)
 }
 
 /** Does the part of a helper in a test that another process explores. */
@@ -161,7 +161,7 @@ async function harmIn(test: SimulatedTest, failed: RunResult): Promise<DrawnStor
 function keep({ file, key }: SimulatedTest, plan: Plan): string {
   try {
     keepRun(file, key, plan)
-    return `This run is kept in ${shortPath(keptRunsFile(file))}, and comes first from now on.`
+    return `This run is kept in ${shortPath(keptRunsFile(file))}, and runs first from now on.`
   } catch (error) {
     return `This run could not be kept: ${(error as Error).message}`
   }

@@ -82,22 +82,22 @@ export function differenceMessage(one: RunResult, other: RunResult, state: Share
     `Two runs of seed ${one.plan.seed} differ, so a failure could not be repeated.`,
     ...(one.acts === undefined || other.acts === undefined ? [] : firstDifference(one.acts, other.acts)),
     ...(failed === undefined ? [] : [`One of them failed: ${visibleLines(messageOf(failed.failure?.error))}`]),
-    ...listed('Variables that outlive a run, and where it changes them', state.changedOwn),
-    ...listed('Packages that keep state, of which Ottla may not see all', [...new Set([...state.changedPackages, ...state.loadedLate])]),
+    ...listed('Variables that outlive a run, and where they are changed', state.changedOwn),
+    ...listed('Packages that keep state (Ottla may not see all of it)', [...new Set([...state.changedPackages, ...state.loadedLate])]),
     ...listed(
       'Files that a run changes, and that the next run finds',
       [...new Set([...one.changedFiles, ...other.changedFiles])].map(shortPath),
     ),
     'Something reaches the program from outside the simulation: a file, a variable of a module or a database that the run before has',
     "changed, a client that was made outside of run(), or a promise of real work. Set such state up in the test's body.",
-    ...(one.sharesModules ? ["Or let each process load its modules anew: run(name, './program.ts')."] : []),
+    ...(one.sharesModules ? ["Or let each process reload its modules: run(name, './program.ts')."] : []),
   ].join('\n')
 }
 
 export function noFaultMessage(types: readonly FaultType[]): string {
   return [
-    `No drawn fault happened in any seed, so the test shows nothing about faults. It allows ${types.join(', ')}.`,
-    'Only a program of run() can lose a request or an answer, if it calls a server, and have a rebalance, if it is in a consumer group.',
+    `No random fault happened in any seed, so the test shows nothing about faults. It allows ${types.join(', ')}.`,
+    'Lost requests and responses need a program of run() that calls a server. Rebalances need one that is in a consumer group.',
     'Allow other types, let the body wait for its programs, or set `faults: []` if the test causes all faults itself.',
   ].join('\n')
 }

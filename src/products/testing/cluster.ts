@@ -398,7 +398,7 @@ export class Cluster implements AsyncDisposable {
     const until = clock.now() + timeoutMs
     await holdWhile(async () => {
       while (!(await condition())) {
-        if (clock.now() > until) throw new Error(`Not within ${timeoutMs} ms: ${what}.\n${this.#nodes.describe()}`)
+        if (clock.now() > until) throw new Error(`Timed out after ${timeoutMs} ms waiting until ${what}.\n${this.#nodes.describe()}`)
         await sleep(clock, POLL_MS)
       }
     })
@@ -549,7 +549,7 @@ export class Cluster implements AsyncDisposable {
 /** Advice for each action that a node's state does not allow. */
 const REMEDIES = {
   kill: 'there is no process to kill; restart(id) starts one.',
-  stop: 'only a running node can be stopped in order; call resume(id) first for a paused one, or kill(id).',
+  stop: 'only a running node can be stopped gracefully; call resume(id) first for a paused one, or kill(id).',
   restart: 'end it first with stop(id) or kill(id).',
   pause: 'only a running node can be paused.',
   resume: 'only a paused node can be resumed; restart(id) starts one that is down.',

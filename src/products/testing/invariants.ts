@@ -76,10 +76,11 @@ export class Invariants {
     if (leader === undefined) return
 
     const { leaderEpoch, highWatermark } = leader
-    if (highWatermark > ackableOffset) broken(replica, `shows offsets up to ${highWatermark}, and may acknowledge up to ${ackableOffset}`)
+    if (highWatermark > ackableOffset)
+      broken(replica, `has the high watermark ${highWatermark}, but may acknowledge only up to ${ackableOffset}`)
     if (leaderEpoch !== last.leaderEpoch) this.#noteLeader(replica, leaderEpoch, `${processNumber} of broker ${brokerId}`)
     else if (highWatermark < last.highWatermark)
-      broken(replica, `high watermark from ${last.highWatermark} to ${highWatermark} in epoch ${leaderEpoch}`)
+      broken(replica, `high watermark went back from ${last.highWatermark} to ${highWatermark} in epoch ${leaderEpoch}`)
     last.leaderEpoch = leaderEpoch
     last.highWatermark = highWatermark
   }

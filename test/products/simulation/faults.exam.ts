@@ -75,7 +75,7 @@ describe('drawn faults', () => {
 
   test('fail the test if none of them can happen', async () => {
     const played = play(({ run, sleep }) => run('app', idle) ?? sleep(100), { seeds: 2, faults: ['lostAnswer'] })
-    await expect(played).rejects.toThrow(/No drawn fault happened in any seed.*lostAnswer/)
+    await expect(played).rejects.toThrow(/No random fault happened in any seed.*lostAnswer/)
   })
 
   test('give a warning if they are kept for a program that has another name now', async () => {

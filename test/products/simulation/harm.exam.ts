@@ -202,7 +202,7 @@ const commitsOverSlowRecords: SimulationBody = async ({ run, kafka, sleep, fault
 
 test('work that cannot be seen is told by the offsets that were delivered and committed before the kill', async () => {
   expect(await messageOf(commitsOverSlowRecords)).toMatch(
-    /thumbs-1 got offsets 0 to 2\n.*printed.*\n.*thumbs-1 committed offset 3\n.*thumbs-1 was killed\nOffsets 0 to 2 came in the last/,
+    /thumbs-1 got offsets 0 to 2\n.*printed.*\n.*thumbs-1 committed offset 3\n.*thumbs-1 was killed\nOffsets 0 to 2 arrived in the last/,
   )
 })
 

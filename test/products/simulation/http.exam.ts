@@ -248,7 +248,7 @@ describe('serve', () => {
   )
 
   test.each<[string, (simulation: Simulation) => unknown, RegExp]>([
-    ['a path', ({ serve }) => serve('bank.example/pay', () => new Response()), /"bank.example\/pay" is no host/],
+    ['a path', ({ serve }) => serve('bank.example/pay', () => new Response()), /"bank.example\/pay" is not a host/],
     ['localhost without a port', ({ serve }) => serve('localhost', () => new Response()), /needs a port/],
     ['the name of a program', ({ serve, run }) => run('shop', saysItsName) ?? serve('shop', () => new Response()), /name of a program/],
     ['no Response', ({ serve }) => serve('bank', () => ({}) as never) ?? fetch('http://bank'), /bank must return a Response/],

@@ -372,7 +372,7 @@ describe('the cause is named', () => {
     writeFileSync(join(dirname(main), 'count.txt'), '')
     const error = await play(({ run, sleep }) => run('app', main) ?? sleep(100)).catch(String)
     expect(error).toMatch(/Files that a run changes.*count\.txt/)
-    expect(error).not.toContain('modules anew')
+    expect(error).not.toContain('reload its modules')
   })
 
   test('if Node reads a variable only at its start', async () => {

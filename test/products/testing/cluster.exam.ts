@@ -267,7 +267,7 @@ test('an impossible fault is refused with advice', async () => {
   await expect(cluster.kill(1)).rejects.toThrow(/Cannot kill node 1, it is killed: there is no process to kill/)
   await expect(cluster.pause(1)).rejects.toThrow(/Cannot pause node 1/)
   await expect(cluster.waitFor('the moon is full', () => false, { timeoutMs: 20 })).rejects.toThrow(
-    /^Not within 20 ms: the moon is full\.\nnode 1 is killed\n.*\nnode 2 is running; controller -?\d/s,
+    /^Timed out after 20 ms waiting until the moon is full\.\nnode 1 is killed\n.*\nnode 2 is running; controller -?\d/s,
   )
 })
 

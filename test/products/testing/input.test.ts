@@ -16,9 +16,9 @@ describe('a start is refused with the name of the wrong option', () => {
   test.each<[keyof typeof start, unknown, string]>([
     ['cluster', { logger: consoleLike }, `startCluster: ${LOGGER}`],
     ['node', { logger: consoleLike }, `startNode: ${LOGGER}`],
-    ['cluster', 3, 'startCluster: it takes options such as { nodes: 3 }, not 3'],
+    ['cluster', 3, 'startCluster: expected options such as { nodes: 3 }, not 3'],
     ['cluster', { nodes: 0 }, 'startCluster: nodes must be a whole number from 1 to 100, not 0'],
-    ['node', './data', "startNode: it takes options such as { memory: true }, not './data'"],
+    ['node', './data', "startNode: expected options such as { memory: true }, not './data'"],
     ['node', { port: 70_000 }, 'startNode: port must be a whole number from 0 to 65535, not 70000'],
     ['node', { memory: true, onUnknownKey: true }, 'startNode: onUnknownKey must be a function, not true'],
     ['node', { memory: true, signal: {} }, 'startNode: signal must be an AbortSignal, not an empty object'],
@@ -59,6 +59,6 @@ test('an option without effect is reported to the logger, or else as a warning o
   await using _cluster = await startCluster({ nodes: 1, node: 1 } as never)
   expect(await warning).toMatchObject({
     code: UNKNOWN_OPTION,
-    message: 'startCluster: there is no option node, it has no effect. Did you mean nodes?',
+    message: 'startCluster: there is no option node, so it has no effect. Did you mean nodes?',
   })
 })

@@ -23,7 +23,7 @@ func main() {
 
 	ctx := context.Background()
 	for {
-		// Advice: For one message after the other, call FetchMessage,
+		// Advice: For each message in turn, call FetchMessage,
 		order, err := reader.FetchMessage(ctx)
 		shop.Check(err)
 		if !json.Valid(order.Value) {

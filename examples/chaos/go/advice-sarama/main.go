@@ -15,7 +15,7 @@ func (handler) Setup(sarama.ConsumerGroupSession) error   { return nil }
 func (handler) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
 func (h handler) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
-	// Advice: For one message after the other, call SendMessage, exit if it fails,
+	// Advice: For each message in turn, call SendMessage, exit if it fails,
 	for order := range claim.Messages() {
 		_, _, err := h.producer.SendMessage(&sarama.ProducerMessage{
 			Topic: "invoices",

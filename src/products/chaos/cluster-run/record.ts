@@ -88,7 +88,7 @@ export const FAULT_STATES: Readonly<Record<Fault, string>> = {
   pause: 'does not respond',
   partition: 'cut off from the others',
   'slow-disk': 'writes take longer',
-  'one-way-partition': 'unheard by the others',
+  'one-way-partition': 'cannot send to the others',
   'full-disk': 'no space for records',
   'clock-jump': 'clock 10 minutes ahead',
   'hung-disk': 'its disk hangs',

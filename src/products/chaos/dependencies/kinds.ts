@@ -27,7 +27,7 @@ const TABLE = {
     hanging: 'its writes to the database hang',
     unconnected: 'It has not connected to the Postgres of this run.',
     bypass:
-      'it handles input without a connection to the Postgres of this run, and was stopped: it may have written to its real database. ' +
+      'it handled input without connecting to the Postgres of this run, and was stopped: it may have written to its real database. ' +
       'Let it read DATABASE_URL, name its variables with --postgres-env, or give its fixed port to --postgres',
     unused: 'It has connected to Postgres, and sent no write.',
     neverFailed: 'Postgres never failed.',
@@ -49,7 +49,7 @@ const TABLE = {
     hanging: 'its requests to the server hang',
     unconnected: 'It has connected to no address of --proxy.',
     bypass:
-      'it handles input without a connection to an address of --proxy, and was stopped: it may have written to its real server. ' +
+      'it handled input without connecting to an address of --proxy, and was stopped: it may have written to its real server. ' +
       'Name the variable from which it takes that address, and see that no file of settings overrides it',
     unused: 'It has connected to an address of --proxy, and no request there got a response.',
     neverFailed: 'No server of --proxy ever failed.',

@@ -65,7 +65,7 @@ export function parseHistoryLine(line: string, index: number): HistoryEvent {
   try {
     found = JSON.parse(line)
   } catch (cause) {
-    throw new Error(`${where} is not JSON: expected one event a line, such as {"type":"acked","id":"a1","offset":0}`, { cause })
+    throw new Error(`${where} is not JSON: expected one event per line, such as {"type":"acked","id":"a1","offset":0}`, { cause })
   }
   if (typeof found !== 'object' || found === null) throw new Error(`${where} is ${line.slice(0, 80)}: expected an object`)
   const given = found as Record<string, unknown>
@@ -104,7 +104,7 @@ const EXPECTED: Readonly<Record<string, string>> = {
   text: 'a text',
   number: 'a whole number',
   flag: 'true or false',
-  texts: 'a list of texts',
+  texts: 'a list of strings',
   records: 'a list of {"offset":0,"id":"a1"}',
   shares: 'an object: member → list of partitions',
   acks: ACKS.join(', '),

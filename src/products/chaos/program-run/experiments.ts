@@ -337,7 +337,7 @@ async function refuseForGood(testbed: Testbed, profile: Profile, topic: string):
   )
   const halted = haltedOf()
   for (const each of halted) supervisor.kill(each)
-  return halted.length === 0 ? undefined : 'Kafka Streams had shut down, but its process lived on, and was restarted'
+  return halted.length === 0 ? undefined : 'Kafka Streams had shut down, but its process kept running, and was restarted'
 }
 
 async function spoilInput(testbed: Testbed): Promise<undefined> {

@@ -79,7 +79,7 @@ function troubleOf(testbed: Testbed): string | undefined {
   const cleaned = [...ledger.shrunk].find(
     store => !ledger.leftOut.has(store) && ledger.placeOf(store).showsIds && isCleaned(tableOf(store)),
   )
-  return cleaned && `it has deleted some rows of ${cleaned}, which it did not do without faults, so a missing row need not be lost`
+  return cleaned && `it has deleted some rows of ${cleaned}, which it did not do without faults, so a missing row may not mean a loss`
 }
 
 /**

@@ -17,7 +17,7 @@ export function widenedProfile(profile: Profile, { inputs, tally, hasPassedAll }
   const usual = [...new Set(steadyPlacesOf(profile.expectations))]
   if (unusual.some(({ id }) => !tally.byId.has(id)))
     throw new Undecided(
-      `also without faults, ${unusual.length} of ${inputs.length} inputs do not reach ${some(usual.map(placeName))}. ` +
+      `even without faults, ${unusual.length} of ${inputs.length} inputs do not reach ${some(usual.map(placeName))}. ` +
         'If a stock or a limit runs out, make it larger',
     )
   const expectations = new Map([...profile.expectations, ...learnExpectations(inputs, tally)])

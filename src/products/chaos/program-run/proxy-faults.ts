@@ -39,7 +39,7 @@ const OUTAGE_TURNS = 2
 /** Other requests pass. If they failed too, a program could exit at one of them, and get the record that it has skipped again. */
 const cutAttempts = (ms: number): Run =>
   atEachRequest('write', (testbed, { subject, request: { ids, checksum } }) => {
-    testbed.log.note({ type: 'fault', kind: 'proxy', text: `the connection is cut at each attempt of ${subject}`, isCut: true })
+    testbed.log.note({ type: 'fault', kind: 'proxy', text: `the connection is cut on each attempt at ${subject}`, isCut: true })
     const isAttempt = ({ step, request }: Operation) =>
       step === 'write' && (ids.length === 0 ? request!.checksum === checksum : request!.ids.some(id => ids.includes(id)))
     return { fault: CUT, rule: each => (isAttempt(each) ? CUT : undefined), lift: () => healAfter(testbed, ms) }
@@ -127,7 +127,7 @@ function atEachRequest(
     }
     const blind = proxies.filter(server => !profile.targets.proxy.includes(requestSubject(server, 1))).map(server => `$${server}`)
     const remarks = [
-      blind.length > 0 && `aimed by time, because no id shows in the requests to ${some(blind)}`,
+      blind.length > 0 && `the fault was triggered by time, because no id appears in the requests to ${some(blind)}`,
       spared.length > 0 && `the fault has not hit ${some([...new Set(spared)], 3)}`,
       !hasCheck && 'without --check, the data on that server is not judged',
     ]
@@ -152,8 +152,8 @@ function turnsAt(server: string, { targets }: Profile): Turn[] {
   ].filter(({ subject }) => targets.proxy.includes(subject))
   if (turns.length > 0) return turns
   throw new Undecided(
-    `its work does not show in the proxy of $${server}. It may take its address from elsewhere, or its driver may follow the addresses ` +
-      'of a cluster (for MongoDB, add directConnection=true). If it sends batches, turn TLS and compression off',
+    `its requests do not pass through the proxy of $${server}. It may take its address from elsewhere, or its driver may follow the ` +
+      'addresses of a cluster (for MongoDB, add directConnection=true). If it sends batches, turn TLS and compression off',
   )
 }
 

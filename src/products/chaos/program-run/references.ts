@@ -67,7 +67,7 @@ export class References {
       const second = await play({ order: 'reversed', lagMs: first.lagMs })
       const giving = first.inputs.filter(input => profile.isCountedByOffsets || profile.expectations.get(kindOf(input))?.total)
       const remembers = skippedIn(second) > (giving.length + skippedIn(first)) / 2
-      if (remembers) return 'it skips inputs that an earlier run has had. Empty its store with --reset'
+      if (remembers) return 'it skips inputs that an earlier run has processed. Empty its store with --reset'
       return new References(profile, settings, size, [first, second])
     } catch (error) {
       if (error instanceof Undecided) return error.message
@@ -121,7 +121,7 @@ export class References {
       this.profile = widened
       this.#runs.clear()
     }
-    throw new Mishap('its outputs keep changing as the input goes on, also without faults')
+    throw new Mishap('its outputs keep changing as the input goes on, even without faults')
   }
 
   /** The `mixed` reference for this input, if it has run already. */
@@ -155,7 +155,7 @@ async function replay(
   flow.pace = 'stopped'
   if (isFed) flow.play(slots)
   const failure = await begin(testbed, { copies: settings.copies, limitMs: patienceMs(profile) })
-  if (failure !== undefined) throw new Undecided(`in a further run without faults, ${failure}`)
+  if (failure !== undefined) throw new Undecided(`in another run without faults, ${failure}`)
   if (order === 'shifted') await shiftOffsets(testbed)
   if (!isFed) await (order === 'mixed' ? playMixed : playReversed)(testbed, profile, slots)
   return settle(testbed, profile, o)

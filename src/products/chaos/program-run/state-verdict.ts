@@ -160,7 +160,7 @@ function blindSpotsOf({ references }: Ending, { comparison }: Compared): string[
   const [known, sum] = [noiseNames(references.views), uncheckedSumIn(comparison)]
   const further = noiseNames(comparison.views).filter(name => !known.includes(name))
   return [
-    ...(further.length === 0 ? [] : [`further noise is left out: ${some(further, 4)}`]),
+    ...(further.length === 0 ? [] : [`also ignored as noise: ${some(further, 4)}`]),
     ...(sum === undefined ? [] : [`a write was repeated, and ${fieldName(...sum)} is noise, so it may hold an input twice`]),
   ]
 }

@@ -154,7 +154,7 @@ export class Testbed {
   /** As `until`. @throws Undecided after `limitMs` */
   async must<T>(what: string, limitMs: number, poll: () => T | undefined | false): Promise<T> {
     const found = await this.until(what, limitMs, poll)
-    if (found === undefined) throw new Undecided(`Ottla has waited ${Math.round(limitMs / 1000)} s in vain for ${what}`)
+    if (found === undefined) throw new Undecided(`Ottla timed out after ${Math.round(limitMs / 1000)} s waiting for ${what}`)
     return found
   }
 

@@ -73,5 +73,5 @@ function roleAdvice({ ledger, settings }: Testbed, profile: Profile, { outcome, 
 
 function adviceForStart({ jobs = 1, hasReset }: Testbed['settings']): string {
   if (jobs > 1) return '. If it has a port or a folder of its own, leave --jobs out, or choose them by $OTTLA_JOB'
-  return hasReset ? '' : '. If it keeps something from the experiment before, empty that with --reset COMMAND'
+  return hasReset ? '' : '. If it keeps state from the previous experiment, clear it with --reset COMMAND'
 }

@@ -132,7 +132,7 @@ export function judge(facts: VerdictEvidence, promised: Promised): Decision | Wa
   const waiting = (waitsFor: string, progressMs: number, outcome: Outcome, detail = '') => {
     if (nowMs - progressMs >= stuckMs) return facts.isStarved ? decided('undecided', STARVED) : broken(outcome, detail)
     if (nowMs - liftedMs < LONGEST_MS + stuckMs) return { waitsFor, waitedMs: nowMs - progressMs, leftMs: progressMs + stuckMs - nowMs }
-    return decided('undecided', `after ${duration(nowMs - liftedMs)} it is still at work, and Ottla still waits for ${waitsFor}`)
+    return decided('undecided', `after ${duration(nowMs - liftedMs)} it is still working, and Ottla still waits for ${waitsFor}`)
   }
 
   const queueWait = (topic: string): Decision | Waiting => {
@@ -156,7 +156,7 @@ export function judge(facts: VerdictEvidence, promised: Promised): Decision | Wa
     )
     const where = open[0] === '' ? '' : ` of ${some(open)}`
     if (absence !== undefined) return waiting(`a later input${where}`, progressMs, 'does-not-come-back', absence.text)
-    const detail = `no input${where} has come out for ${duration(nowMs - progressMs)}${dead.size > 0 ? ', except as a dead letter' : ''}`
+    const detail = `no input${where} has produced an output for ${duration(nowMs - progressMs)}${dead.size > 0 ? ', except as a dead letter' : ''}`
     return waiting(`a later input${where}`, progressMs, 'stuck', detail)
   }
   if (absence !== undefined) return waiting('all copies', absence.sinceMs, 'does-not-come-back', absence.text)
@@ -175,14 +175,19 @@ export function judge(facts: VerdictEvidence, promised: Promised): Decision | Wa
   const unreached = facts.resultPlaces.find(place => lacksLaterResult(place, facts, expectations))
   if (missing.length === 0 && unreached !== undefined) {
     const [place, sinceMs] = [placeName(unreached), Math.max(newestMs(judged, 'firstMs', facts), throughMs(facts))]
-    return waiting(`a later input in ${place}`, sinceMs, 'stuck', `inputs come out, but for ${duration(nowMs - sinceMs)} none in ${place}`)
+    return waiting(
+      `a later input in ${place}`,
+      sinceMs,
+      'stuck',
+      `inputs produce outputs, but none has appeared in ${place} for ${duration(nowMs - sinceMs)}`,
+    )
   }
   const dequeuedMs = missing.map(({ id }) => facts.queued.get(id)?.lastMs ?? 0)
   const quietSinceMs = Math.max(newestMs(judged, 'lastMs', facts), throughMs(facts), ...dequeuedMs)
   const quietUntilMs = quietSinceMs + quietMs(facts, { missing, judged, expectations })
   if (missing.length === 0) return nowMs < quietUntilMs ? waiting('a quiet time', nowMs, 'undecided') : decided(worstOf(findings, promised))
   if (pace.commitMs !== undefined && !missing.some(facts.isCommitted)) {
-    const detail = `later inputs come out, but for ${duration(nowMs - quietSinceMs)} it has neither finished nor committed earlier ones`
+    const detail = `later inputs produce outputs, but for ${duration(nowMs - quietSinceMs)} it has neither finished nor committed earlier ones`
     return waiting('its commit', quietSinceMs, 'stuck', detail)
   }
   const hasGoneOn = tally.inputs.some(input => input.sentMs >= quietUntilMs && isLater(input, facts))

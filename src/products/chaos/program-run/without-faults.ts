@@ -79,7 +79,7 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
   const decision = await works()
   const { judged } = decision
   if (settings.ordered && !hasOrder(judged, ledger.tally))
-    throw new Undecided('--ordered has nothing to compare: the outputs of each input lie in several partitions. Give them one key')
+    throw new Undecided('--ordered has nothing to compare: the outputs of each input are in several partitions. Give them one key')
   const [habits, { rows }] = [habitsOf(log.events), ledger.state()]
   if (ledger.isCountedByOffsets) flow.window = Math.max(LEAST_WINDOW, 2 * habits.commitSpan)
   const course = courseOf(testbed, decision)
@@ -92,8 +92,8 @@ export async function tryWithoutFaults(testbed: Testbed): Promise<FirstRun> {
       const reason =
         typeof references === 'string'
           ? `it cannot be compared: ${references}`
-          : `nothing steady there follows the input. ${STEADY_SUMS}. ${SHOW_RESULTS}`
-      const text = `it writes to ${some(sums.map(placeName))}, but the ids of the inputs do not stay there, and ${reason}`
+          : `no reproducible value there depends on the input. ${STEADY_SUMS}. ${SHOW_RESULTS}`
+      const text = `it writes to ${some(sums.map(placeName))}, but the ids of the inputs are not stored there, and ${reason}`
       throw sums.some(isStore) || typeof references === 'string' ? new Undecided(text) : new DoesNotWork(text)
     },
   }
@@ -133,7 +133,7 @@ function storesOf({ ledger, traffic }: Testbed): string[] {
 function checkIsSeen(testbed: Testbed): void {
   const stores = storesOf(testbed).filter(store => isUsualStore(store, testbed.settings))
   if (stores.length > 0 && !testbed.ledger.isCountedByOffsets && testbed.ledger.tally.outputs.length === 0 && !testbed.settings.hasCheck)
-    throw new Undecided(`it writes to ${some(stores)}, but the ids of the inputs do not stay there. ${SHOW_RESULTS}`)
+    throw new Undecided(`it writes to ${some(stores)}, but the ids of the inputs are not stored there. ${SHOW_RESULTS}`)
 }
 
 /**
@@ -185,5 +185,5 @@ function checkWorks(testbed: Testbed, decision: Decision): Decision {
   if (outcome === 'stuck' || outcome === 'does-not-come-back') throw new DoesNotWork(detail)
   if (outcome !== 'lost' && outcome !== 'half') return decision
   const lacking = `${findings.missing.length} of ${findings.inputs} inputs have no output`
-  throw new DoesNotWork(`${lacking}, while others have one that differ from them only in their id`)
+  throw new DoesNotWork(`${lacking}, although other inputs that differ only in their id have one`)
 }

@@ -85,7 +85,7 @@ export const SAME_PARTITIONER: Remedy = {
   'kafka-go': 'give the Writer Balancer: kafka.Murmur2Balancer{} to agree with Java',
 }
 
-const COMMIT_AT_STOP = 'on SIGTERM, finish the records in hand and wait for their writes. Only then commit, and close the consumer'
+const COMMIT_AT_STOP = 'on SIGTERM, finish the records in progress and wait for their writes. Only then commit, and close the consumer'
 
 const ON_THIS_THREAD = 'finish the work in the processor, not on another thread'
 
@@ -103,7 +103,7 @@ export const COMMIT_LAST: Remedy = {
   Java: 'set enable.auto.commit=false. After each poll(), call get() on the result of each send(), exit if one fails, and only then commitSync()',
   'Spring Kafka':
     'leave enable-auto-commit unset. In the listener, join() the result of send(). ' +
-    'Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten',
+    'Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten attempts',
   'Kafka Streams': ON_THIS_THREAD,
   kafkajs: 'await the work and each send() in eachMessage, and do not catch their errors',
   aiokafka:
@@ -114,11 +114,11 @@ export const COMMIT_LAST: Remedy = {
   'franz-go':
     'use kgo.AutoCommitMarks(). After each poll, call ProduceSync, exit if FirstErr() is not nil, and only then MarkCommitRecords',
   sarama:
-    'use NewSyncProducer with Producer.RequiredAcks = sarama.WaitForAll. For one message after the other, call SendMessage, ' +
-    'exit if it fails, and only then MarkMessage',
+    'use NewSyncProducer with Producer.RequiredAcks = sarama.WaitForAll. ' +
+    'For each message in turn, call SendMessage, exit if it fails, and only then MarkMessage',
   'kafka-go':
-    'use a Writer with RequiredAcks: kafka.RequireAll and without Async. For one message after the other, call FetchMessage, ' +
-    'then WriteMessages, exit if it fails, and only then CommitMessages',
+    'use a Writer with RequiredAcks: kafka.RequireAll and without Async. ' +
+    'For each message in turn, call FetchMessage, then WriteMessages, exit if it fails, and only then CommitMessages',
 }
 
 /** An offset covers all earlier ones, so it is not enough that the work on its own record is done. */
@@ -149,8 +149,8 @@ const CHECK_WRITES: Remedy = {
   librdkafka: 'check the error of each delivery report, which flush() does not do, and store no offset past a failed one',
   Java: 'check the result of each send(), which flush() does not do, and commit no offset past a failed one',
   'Spring Kafka': COMMIT_LAST['Spring Kafka']!,
-  'Kafka Streams': 'let the ProductionExceptionHandler fail in place of going on',
-  kafkajs: 'await send(), and let its error leave eachMessage',
+  'Kafka Streams': 'let the ProductionExceptionHandler fail instead of continuing',
+  kafkajs: 'await send(), and let its error propagate from eachMessage',
   aiokafka: 'await send_and_wait(), and commit no offset past a failed one',
   'kafka-python': 'call get() on the result of each send(), and commit no offset past a failed one',
   'franz-go': 'check ProduceSync(…).FirstErr(), and commit no offset past a failed write',
@@ -187,7 +187,8 @@ export const SAFE_TO_REPEAT: Remedy = {
 
 const TRY_AGAIN = 'try it again until it succeeds, or exit without a commit of its offset'
 const UNLIMITED =
-  'let the exception leave the listener. Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten'
+  'let the exception propagate from the listener. ' +
+  'Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten attempts'
 
 export const SKIP_BAD_RECORDS: Remedy = {
   any:
@@ -198,17 +199,17 @@ export const SKIP_BAD_RECORDS: Remedy = {
 export const WAIT_FOR_SCHEMAS: Remedy = { any: `if the schema registry fails for a record, ${TRY_AGAIN}` }
 
 export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
-  'tables-emptied': { any: 'keep the tables at a start, as CREATE TABLE IF NOT EXISTS does' },
+  'tables-emptied': { any: 'keep the tables on startup, as CREATE TABLE IF NOT EXISTS does' },
   'skipped-without-schema': WAIT_FOR_SCHEMAS,
   'lost-with-bad-record': SKIP_BAD_RECORDS,
   'stuck-on-bad-record': SKIP_BAD_RECORDS,
   'part-taken-for-whole': { any: 'write all rows of a record in one transaction. Do other work before its commit, or through an outbox' },
   'failed-statement-skipped': { any: `if the transaction of a record fails, ${TRY_AGAIN}`, 'Spring Kafka': UNLIMITED },
   'failed-call-skipped': { any: `check the status of each call. If the call of a record fails, ${TRY_AGAIN}` },
-  'idempotency-key-reused': { any: "make the idempotency key of the record's id, so that only a retry has the same one" },
+  'idempotency-key-reused': { any: "derive the idempotency key from the record's id, so that only a retry has the same one" },
   'failed-request-skipped': { any: `check the result of each request, also of a commit. If the work on a record fails, ${TRY_AGAIN}` },
   'marked-before-work': { any: 'mark a record as done only after its work, and make that work safe to repeat' },
-  'stuck-on-duplicate': { any: 'expect each record to come again, and insert its row with ON CONFLICT DO NOTHING' },
+  'stuck-on-duplicate': { any: 'expect each record to be redelivered, and insert its row with ON CONFLICT DO NOTHING' },
   'no-rollback': { any: 'roll the transaction back after each error' },
   'no-reconnect': { any: 'take a connection from a pool for each record, so that a broken one is replaced' },
   'no-group': JOIN_A_GROUP,
@@ -263,11 +264,11 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   },
   'commit-before-work': COMMIT_LAST,
   'retry-without-idempotence': IDEMPOTENCE,
-  'sent-again': { any: 'leave retries to the producer. After an error that leaves the outcome open, a new write can be a duplicate' },
+  'sent-again': { any: 'leave retries to the producer. After an error with an unknown outcome, a new write can be a duplicate' },
   'request-repeated': {
     any:
       "make each write safe to repeat. Give it a key made of the record's id, or store the record's offset in the same atomic step " +
-      'and skip the offsets that its partition has passed',
+      'and skip the offsets that are already processed',
   },
   'call-repeated': SAFE_TO_REPEAT,
   'check-then-insert': { any: 'give the table a unique key, and use INSERT … ON CONFLICT DO NOTHING' },
@@ -301,8 +302,8 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
     'kafka-go': 'wait for each WriteMessages before the next',
   },
   'reordered-by-program': { any: 'work on the records of one key one after the other' },
-  'stuck-on-record': { any: 'after some attempts, send such a record to a topic of dead letters' },
-  'does-not-start': { any: 'look in its output for what a start needs, such as a lock or a file that the last process has left' },
+  'stuck-on-record': { any: 'after a few attempts, send such a record to a dead letter topic' },
+  'does-not-start': { any: 'check its output for what blocks the start, such as a lock or a file left by the previous process' },
   'exits-for-good': { any: 'exit with a code other than 0 after an error' },
   'transaction-left-open': { any: 'keep the transactional id across restarts, so that the successor aborts the transaction at once' },
   'hangs-in-transaction': {

@@ -48,13 +48,13 @@ const TABLE = {
   },
   'no-group': {
     harms: ['lost'],
-    text: 'So it keeps no offsets, and each start skips the records that wait.',
+    text: 'So it keeps no offsets, and each start skips the pending records.',
     side: 'consumer',
     holds: life => skippingStart(life) !== undefined && keepsNoOffsets(life),
   },
   'starts-at-latest': {
     harms: ['lost'],
-    text: 'So without a committed offset it starts at the end, and skips the records that wait.',
+    text: 'So without a committed offset it starts at the end, and skips the pending records.',
     side: 'consumer',
     holds: life => skippingStart(life) !== undefined,
   },
@@ -66,13 +66,13 @@ const TABLE = {
   },
   'lost-with-bad-record': {
     harms: ['lost'],
-    text: 'So a record that it cannot parse costs the other records of its batch.',
+    text: 'So a record that it cannot parse makes it lose the other records of its batch.',
     side: 'consumer',
     holds: cameWithBadRecord,
   },
   'part-taken-for-whole': {
     harms: ['lost'],
-    text: 'So it commits a part of its work, and at the next attempt takes that part for the whole.',
+    text: 'So it commits part of its work, and the next attempt assumes that all of it is done.',
     side: 'consumer',
     holds: takesPartForWhole,
   },
@@ -102,7 +102,7 @@ const TABLE = {
   },
   'weak-acks': {
     harms: ['lost'],
-    text: 'So it takes a write for safe before the followers have it, and the new leader does not have this one.',
+    text: 'So it treats a write as safe before the followers have it, and the new leader does not have this write.',
     side: 'producer',
     holds: life => openWrites(life).some(write => isOnlyOnLeader(life, write)),
   },
@@ -124,7 +124,7 @@ const TABLE = {
   },
   'no-outbox': {
     harms: ['lost'],
-    text: 'So it writes to the database and to Kafka in two steps, and nothing makes up for the second when it fails.',
+    text: 'So it writes to the database and to Kafka in two steps, and nothing retries the second when it fails.',
     side: 'producer',
     holds: life => {
       const stored = eventsOf(life.effects, 'statement').filter(statement => life.facts.isLasting(statement))
@@ -135,7 +135,7 @@ const TABLE = {
   },
   'answer-or-outbox': {
     harms: ['lost'],
-    text: 'So either its outbox gives a record up before the write is acknowledged, or it has none and responds too early.',
+    text: 'So either its outbox drops a record before the write is acknowledged, or it has none and responds too early.',
     side: 'producer',
     holds: life => isAcceptedUnwritten(life) && (life.hasHiddenStore === true || handsInputsOn(life)),
   },
@@ -147,7 +147,7 @@ const TABLE = {
   },
   'failed-write-ignored': {
     harms: ['lost'],
-    text: 'So it goes on after a write has failed, and never makes up for it.',
+    text: 'So it continues after a write has failed, and never retries it.',
     side: 'producer',
     holds: life => {
       const last = openWrites(life).at(-1)
@@ -158,7 +158,7 @@ const TABLE = {
   },
   'producer-gives-up': {
     harms: ['lost'],
-    text: 'So it gives a write up while Kafka recovers, and commits a later offset.',
+    text: 'So it gives up on a write while Kafka recovers, and commits a later offset.',
     side: 'producer',
     holds: life => {
       const { facts, commit, outputs } = life
@@ -172,7 +172,7 @@ const TABLE = {
   },
   'write-given-up': {
     harms: ['lost'],
-    text: 'So it gives a write up after a failure, and never sends it again.',
+    text: 'So it gives up on a write after a failure, and never sends it again.',
     side: 'producer',
     holds: life => {
       const last = openWrites(life).at(-1)
@@ -210,7 +210,7 @@ const TABLE = {
 
   'retry-without-idempotence': {
     harms: ['twice'],
-    text: 'So its producer sends a write again without idempotence, and the broker cannot know that it has it.',
+    text: 'So its producer sends a write again without idempotence, and the broker cannot detect the duplicate.',
     side: 'producer',
     holds: life => retriesOf(life).some(([first]) => first.sequence === undefined),
   },
@@ -249,7 +249,7 @@ const TABLE = {
   },
   'zombie-not-fenced': {
     harms: ['twice'],
-    text: 'So its transactions do not name its place in the group, and a process that has lost its partitions is not fenced.',
+    text: 'So its transactions do not carry its group member id and generation, and a process that has lost its partitions is not fenced.',
     side: 'producer',
     holds: life =>
       zombiesOf(life).some(process =>
@@ -264,7 +264,7 @@ const TABLE = {
   },
   'never-commits': {
     harms: ['twice'],
-    text: 'So it keeps no offsets, and begins anew at each start.',
+    text: 'So it keeps no offsets, and starts over after each restart.',
     side: 'consumer',
     holds: life => repeatOf(life) !== undefined && keepsNoOffsets(life),
   },
@@ -307,7 +307,7 @@ const TABLE = {
   },
   'reordered-by-retry': {
     harms: ['reordered'],
-    text: 'So a later write passes one that has to be sent again.',
+    text: 'So a later write overtakes one that has to be sent again.',
     side: 'producer',
     holds: life =>
       overtaking(life, (own, other) => own.atMs <= other.atMs && own !== other && !isAcknowledged(own) && own !== life.writes.at(-1)),
@@ -331,7 +331,7 @@ const TABLE = {
   },
   'stuck-on-duplicate': {
     harms: ['stuck', 'gone'],
-    text: 'So a record that comes again fails at the row that it already has, and all records behind it wait.',
+    text: 'So a redelivered record fails because its row already exists, and all records behind it wait.',
     side: 'consumer',
     holds: failsAtOwnRow,
   },
@@ -397,7 +397,7 @@ const TABLE = {
   },
   'stops-consuming': {
     harms: ['stuck', 'gone'],
-    text: 'So its process lives on but has stopped reading, and no supervisor would start it again.',
+    text: 'So its process is still running but has stopped reading, and no supervisor would start it again.',
     side: 'consumer',
     holds: ({ facts, deliveries, record: { writtenAtMs = 0 } }) => {
       const fetches = facts.of('requests').filter(each => /Fetch$/.test(each.api) && each.api !== 'OffsetFetch' && !facts.endAfter(each))

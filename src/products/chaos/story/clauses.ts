@@ -259,7 +259,7 @@ export function happeningText(event: LogEvent, name: Naming): string | undefined
       if (event.error !== undefined) return `${name(event.process)} crashed: ${quoted(event.error)}`
       return `${name(event.process)} exited${event.code ? ` with code ${event.code}` : ''}`
     case 'member':
-      if (event.change === 'removed') return `${name(event.process)} learned that it had lost its place in the group`
+      if (event.change === 'removed') return `${name(event.process)} learned that it had been removed from the group`
       return event.change === 'rebalance' ? `${name(event.process)} learned of a rebalance` : undefined
     default:
       return undefined

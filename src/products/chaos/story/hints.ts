@@ -66,7 +66,7 @@ const HINTS = {
   },
   'no-leave-group': {
     find: (_, events) => eventsOf(events, 'stop').flatMap(stop => groupsNotLeft(events, stop)),
-    risk: groups => `It stops without leaving the group ${groups}, so its partitions wait until its session ends.`,
+    risk: groups => `It stops without leaving the group ${groups}, so its partitions wait until its session times out.`,
     remedy: CLOSE_AT_STOP,
   },
   'two-partitioners': {
@@ -107,7 +107,7 @@ export function hintFrom(experiment: string, story: RecordStory | undefined): Hi
   if (experiment === 'bad-record')
     return hint(
       experiment,
-      `A record that it cannot parse ${isLost ? 'costs the records around it' : 'holds up the records behind it'}`,
+      `A record that it cannot parse ${isLost ? 'makes it lose the records around it' : 'holds up the records behind it'}`,
       SKIP_BAD_RECORDS,
     )
   // The kill alone may lose records, which other experiments show.

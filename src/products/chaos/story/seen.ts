@@ -27,7 +27,7 @@ function dependencySentences(facts: EventIndex, kind: DependencyKind): string[] 
   const sent = [...new Set(effects.flatMap(({ subject }) => subject ?? []))]
   const failed = effects.filter(hasFailed).slice(0, 1)
   const advice = failed.some(each => each.type === 'statement' && each.code === UNDEFINED_TABLE)
-    ? ['Make its tables with --sql FILE or --migrate COMMAND.']
+    ? ['Create its tables with --sql FILE or --migrate COMMAND.']
     : []
   return [
     sent.length === 0 ? unused : `It has sent ${some(sent, 5)}.`,
@@ -47,7 +47,7 @@ export function refusalsIn(events: readonly LogEvent[]): string[] {
 function brokerSentences(facts: EventIndex): string[] {
   const requests = facts.of('requests')
   const closed = refusalsIn(facts.all)
-  if (requests.length === 0) return closed.length > 0 ? closed : ['No request of it has reached a broker.']
+  if (requests.length === 0) return closed.length > 0 ? closed : ['None of its requests has reached a broker.']
   const list = (names: readonly string[]) => some([...new Set(names)].map(plainText), 5)
   const clients = requests.map(({ client }) => clientNameOf(client, facts) ?? client.software ?? '').filter(name => name !== '')
   const groups = facts.of('member').map(({ group }) => group)

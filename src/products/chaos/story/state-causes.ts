@@ -4,7 +4,7 @@ import type { Remedy } from './advice.ts'
 /** test/products/chaos/program-run/states.exam.ts has a program that follows each remedy. */
 export const STATE_CAUSES = {
   'write-missing': {
-    text: 'So after a fault it leaves a write out, and goes on.',
+    text: 'So after a fault it skips a write, and continues.',
     remedy: { any: 'do all writes of an input in one transaction, await it, and try again after an error. Commit the offset only then' },
   },
   'sum-repeated': {

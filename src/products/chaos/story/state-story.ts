@@ -45,7 +45,7 @@ function explained(events: readonly LogEvent[], { findings, writes }: Differing,
   const story = { ...(told ?? faultStoryOf(facts, first, writes)), rows: comparedRows(findings) }
   const name = isStale ? 'stale-overwrite' : evidence === 'missing' ? 'write-missing' : evidence === 'repeated' ? 'sum-repeated' : undefined
   const { cause: _, advice: __, ...plain } = story
-  if (name === undefined) return { ...plain, harm: 'differs', advice: { text: `if that is meant, add --ignore ${ignoring(first)}` } }
+  if (name === undefined) return { ...plain, harm: 'differs', advice: { text: `if that is intended, add --ignore ${ignoring(first)}` } }
   // A second attempt may have taken a part of the work for the whole. Then a retry alone would not help.
   const isExact = story.cause !== undefined && story.cause.name !== 'failed-statement-skipped'
   if (isExact && (evidence === 'missing' || expected === null)) return story

@@ -134,11 +134,11 @@ function paragraphOf(subject: string, clauses: readonly Clause[]): string {
 export const capitalized = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`
 
 const TITLES: Readonly<Record<RecordStory['harm'], string>> = {
-  differs: 'is not as without faults',
+  differs: 'differs from the run without faults',
   lost: 'is lost',
   twice: 'was handled twice',
   reordered: 'was overtaken',
-  aborted: 'was aborted, and handled all the same',
+  aborted: 'was aborted, but handled anyway',
   stuck: 'still waits',
   gone: 'still waits',
 }

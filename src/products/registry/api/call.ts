@@ -89,10 +89,12 @@ export function contextOfId({ query }: Call): string {
 /** Reads a schema from the body. */
 export function schemaOf({ body }: Call): GivenSchema {
   const { schema, schemaType, references, metadata, ruleSet, id, version } = body
-  if (schema != null && typeof schema !== 'string') throw malformed('schema must be a text')
+  if (schema != null && typeof schema !== 'string') throw malformed('schema must be a string')
   if (schemaType != null && !isType(schemaType)) throw errors.invalidSchema(`Invalid schema type ${String(schemaType)}`)
   if (metadata != null && !isMetadata(metadata))
-    throw malformed('metadata has lists of texts in tags, texts in properties, and a list of texts in sensitive')
+    throw malformed(
+      'in metadata, tags must map to lists of strings, properties must map to strings, and sensitive must be a list of strings',
+    )
   if (ruleSet != null && !isObject(ruleSet)) throw malformed('ruleSet must be an object')
   const given = wholeOf('id', id)
   const number = wholeOf('version', version)

@@ -68,7 +68,7 @@ export function fittingJson<T>(json: string, parse: (json: string) => T): T {
   try {
     return parse(json)
   } catch (error) {
-    throw new UnfitDataError(`it is no JSON: ${(error as Error).message}`, { cause: error })
+    throw new UnfitDataError(`it is not JSON: ${(error as Error).message}`, { cause: error })
   }
 }
 

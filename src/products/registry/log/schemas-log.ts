@@ -131,7 +131,7 @@ export class SchemasLog {
   /** @param startMs  time at which the client has asked. While no broker answers, requests wait for each other, but not for longer */
   async #write<T>(decide: Decide<T>, startMs: number): Promise<T> {
     const { clock, random } = this.#env
-    const message = `the request has waited for ${TIMEOUT_MS} ms, because no broker has taken the one before`
+    const message = `the request has waited for ${TIMEOUT_MS} ms, because no broker has accepted the previous write`
     if (clock.now() - startMs > TIMEOUT_MS) throw new KafkaError(REQUEST_TIMED_OUT, message)
     let doubtful: { readonly answer: T; readonly unread: readonly StoredRecord[] } | undefined
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 2, MOST_PAUSE_MS)) {

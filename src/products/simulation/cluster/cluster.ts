@@ -88,16 +88,16 @@ export class SimulatedCluster {
     if (down.length > 0) return `nodes ${down.join(', ')} do not serve`
     const offset = Math.max(...this.nodes.map(({ node }) => node!.image.offset))
     const behind = this.nodes.filter(({ node }) => node!.image.offset < offset).map(({ id }) => id)
-    if (behind.length > 0) return `nodes ${behind.join(', ')} have not applied all up to ${offset}`
+    if (behind.length > 0) return `nodes ${behind.join(', ')} have not applied the metadata log up to ${offset}`
     const { image } = this.nodes[0]!.node!
     const fenced = [...image.brokers].filter(([, { fenced }]) => fenced).map(([id]) => id)
     if (fenced.length > 0) return `brokers ${fenced.join(', ')} are fenced`
     for (const { name, partitions } of image.topics.values()) {
       for (const { partition, leader, replicas, isr, addingReplicas, removingReplicas } of partitions) {
         if (addingReplicas.length + removingReplicas.length > 0)
-          return `${name}-${partition} is still moving from ${removingReplicas.join(', ')} to ${addingReplicas.join(', ')}, in sync are ${isr.join(', ')}`
+          return `${name}-${partition} is still moving from ${removingReplicas.join(', ')} to ${addingReplicas.join(', ')}, the ISR is ${isr.join(', ')}`
         if (leader === -1 || replicas.some(id => !isr.includes(id) && !excused.includes(id)))
-          return `${name}-${partition} is led by ${leader}, in sync are ${isr.join(', ')} of ${replicas.join(', ')}`
+          return `${name}-${partition} is led by ${leader}, the ISR is ${isr.join(', ')} of ${replicas.join(', ')}`
       }
     }
     return ''

@@ -225,7 +225,7 @@ export class ClusterInvariants {
 }
 
 function checkPartition({ name }: TopicImage, { partition, replicas, isr, elr, leader }: PartitionImage): void {
-  if (leader !== -1 && !isr.includes(leader)) broken(`${name}-${partition} is led by ${leader}, in sync are ${isr.join(', ')}`)
+  if (leader !== -1 && !isr.includes(leader)) broken(`${name}-${partition} is led by ${leader}, the ISR is ${isr.join(', ')}`)
   const strange = [...isr, ...elr].find(id => !replicas.includes(id))
   if (strange !== undefined)
     broken(`${name}-${partition} has ${strange} in its in-sync or eligible set, its replicas are ${replicas.join(', ')}`)

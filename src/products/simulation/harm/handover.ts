@@ -50,10 +50,11 @@ function storyBetween(facts: EventIndex, { last, next, mayHaveLost }: Handover):
   const again = next !== undefined && next.firstOffset <= last.lastOffset ? next : undefined
   const start = skippingStart(lifeOf(facts, { id: '', place: { topic, partition, offset: last.lastOffset + 1 } }, []))
   const conclusions = [
-    start && `${offsetsText(last.lastOffset + 1, start.offset - 1)} never came: without a committed offset it began at the end.`,
+    start &&
+      `${offsetsText(last.lastOffset + 1, start.offset - 1)} never arrived: without a committed offset, the consumer started at the end.`,
     atRisk &&
-      `${offsetsText(atRisk.firstOffset, committed - 1)} came in the last ${exactDuration(Math.ceil(endMs! - atRisk.atMs))} of its process, ` +
-        'and never again after the commit. Work on them that was not finished is lost.',
+      `${offsetsText(atRisk.firstOffset, committed - 1)} arrived in the last ${exactDuration(Math.ceil(endMs! - atRisk.atMs))} before ` +
+        'the process ended, and never again after the commit. Any unfinished work on them is lost.',
     again && `${offsetsText(again.firstOffset, Math.min(last.lastOffset, again.lastOffset))} came twice.`,
   ].flatMap(text => (text ? [capitalized(text)] : []))
   if (conclusions.length === 0) return undefined

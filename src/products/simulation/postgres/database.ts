@@ -234,9 +234,7 @@ export class Database<P extends Peer = Peer> {
     if (asked.refusal !== undefined) throw asked.refusal
     if (asked.awaitedLock !== undefined) {
       if (hasBegun || tagsOf(answer).includes('COMMIT') || !answer.some(isError))
-        throw new NotServed(
-          `waits within a transaction for the advisory lock ${asked.awaitedLock.key}, whose holder can get no turn meanwhile`,
-        )
+        throw new NotServed(`waits within a transaction for the advisory lock ${asked.awaitedLock.key}, whose holder cannot run meanwhile`)
       this.#locks = locks
       return void this.#putBack(connection, request, asked.awaitedLock)
     }

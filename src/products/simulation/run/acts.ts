@@ -47,7 +47,7 @@ function batchText(bytes: Buffer): string {
 /** Describes the first difference between the acts of two runs, in lines. */
 export function firstDifference(one: readonly Act[], other: readonly Act[]): string[] {
   const index = [...one, undefined].findIndex((act, at) => act?.text !== other[at]?.text || act?.atMs !== other[at]?.atMs)
-  if (index === -1) return ['The programs set the same timers and sent the same records, but other bytes of their requests differ.']
+  if (index === -1) return ['The programs set the same timers and sent the same records, but other bytes in their requests differ.']
   return ['The first difference:', `  in one run    ${actText(one[index])}`, `  in the other  ${actText(other[index])}`]
 }
 

@@ -158,7 +158,7 @@ export class Network implements Router {
   #warnOfList({ env }: SandboxedProcess, host: string): void {
     const { brokers } = this.#cluster
     const fact = `${env.process.host.name} connects to ${host} on the port NaN`
-    const cause = `KAFKA_BROKERS is a list, ${brokers.join()}, and the program seems to take it for one address`
+    const cause = `KAFKA_BROKERS is a list, ${brokers.join()}, and the program seems to treat it as one address`
     const advice = `Split it at its commas, or give run() the option \`env: { KAFKA_BROKERS: '${brokers[0]}' }\``
     this.#story.warnings.add(`${fact}. ${cause}. ${advice}.`)
   }

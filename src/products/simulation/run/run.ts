@@ -232,7 +232,7 @@ class Run {
         throw new Error(`fault: the ${loss.type} of ${loss.target} never happened, because no write or commit followed.`)
       if (!story.hasFaults) this.#network.checkReached()
       const [anomaly] = this.#history.judge(this.#cluster)
-      if (anomaly !== undefined) throw new Error(`The brokers have broken a promise to a client: ${anomaly.kind}: ${anomaly.what}`)
+      if (anomaly !== undefined) throw new Error(`The brokers have violated a guarantee to a client: ${anomaly.kind}: ${anomaly.what}`)
       this.#end(undefined)
     })
   }
@@ -321,7 +321,9 @@ class Run {
     if (!injector.hosts.includes(target))
       throw new RangeError(`fault: there is no ${target}. The targets are ${injector.hosts.join(', ')}.`)
     if (type === (injector.copies.has(target) ? 'slowDisk' : 'rebalance'))
-      throw new RangeError(`fault: the target of ${type} must be a ${type === 'slowDisk' ? 'broker' : 'program'}, and ${target} is none.`)
+      throw new RangeError(
+        `fault: the target of ${type} must be a ${type === 'slowDisk' ? 'broker' : 'program'}, but ${target} is not one.`,
+      )
     const attempt = (): string | undefined => {
       const obstacle = injector.obstacle(fault)
       if (obstacle === undefined) injector.strike(fault, { isPlanned: false })

@@ -86,7 +86,7 @@ function readAddress(given: unknown): { readonly host: string; readonly port: nu
   const [, name, port] = (typeof given === 'string' && /^(?:https?:\/\/)?([\w.-]+)(?::(\d{1,5}))?\/?$/.exec(given)) || []
   if (name === undefined)
     throw new TypeError(
-      `serve: ${JSON.stringify(given)} is no host such as 'payments.example' or 'localhost:4000'. The handler gets all paths.`,
+      `serve: ${JSON.stringify(given)} is not a host such as 'payments.example' or 'localhost:4000'. The handler gets all paths.`,
     )
   if (isLoopback(name) && port === undefined) throw new RangeError(`serve: ${name} needs a port, such as '${name}:4000'.`)
   return { host: isLoopback(name) ? 'localhost' : name.toLowerCase(), port: port === undefined ? undefined : Number(port) }

@@ -34,10 +34,10 @@ const PRELOAD = "setupFiles: ['ottla/simulation'] in Vitest and Jest, --import o
 const ADVICE = {
   file: `it waits for changes of real files. Read the file once. ${IN_REAL_TIME}`,
   network: `the simulated network has only brokers, programs, postgres() and serve(). Give the program a stand-in, ${OR_OUTSIDE}. ${IN_REAL_TIME}`,
-  service: "no program and no service has this address. Let the test play it: serve('HOST', request => Response.json({ … }))",
+  service: "no program and no service has this address. Mock it in the test: serve('HOST', request => Response.json({ … }))",
   registry: 'it needs a schema registry. Give the test the option `schemaRegistry: true`',
   database: 'it needs Postgres. Let the test start it before the program: const db = await postgres()',
-  server: 'only ports of TCP are simulated. Let it listen on a port',
+  server: 'only TCP ports are simulated. Let it listen on a port',
   thread: `another thread or process has its own time. Do the work in this thread, ${OR_OUTSIDE}. ${IN_REAL_TIME}`,
   pool: `it runs in a real thread. Use the synchronous function, ${OR_OUTSIDE}. ${IN_REAL_TIME}`,
   early: `a module took the function before ottla/simulation was loaded. Import that first, or let the runner load it: ${PRELOAD}`,

@@ -59,7 +59,7 @@ export class Sandbox {
   constructor(events: SandboxEvents) {
     if (SIMULATION.current !== undefined) throw new Error('Another simulation runs in this thread: do not run such tests concurrently.')
     if ('clock' in globalThis.setTimeout || '_isMockFunction' in globalThis.setTimeout)
-      throw new Error('The timers are fake, and a simulation brings its own time: call useRealTimers() before this test.')
+      throw new Error('Fake timers are on, but a simulation has its own clock: call useRealTimers() before this test.')
     this.events = events
     this.network = new SandboxNetwork(events.router)
     const hook = createHook({ init: (_id, type, _trigger, resource) => this.#begun(type, resource) }).enable()

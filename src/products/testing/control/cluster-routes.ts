@@ -26,7 +26,7 @@ async function until<T>(call: Call, what: string, poll: (view: KafkaView, waited
   })
   if (found !== undefined) return found
   const nodes = call.bed.cluster?.nodes.map(({ id, state }) => `  Node ${id} is ${state}.\n`) ?? []
-  throw new WaitTimeout(`Not within ${timeoutMs} ms: ${what}.\n${nodes.join('')}${await sightOf(view)}`)
+  throw new WaitTimeout(`Timed out after ${timeoutMs} ms waiting until ${what}.\n${nodes.join('')}${await sightOf(view)}`)
 }
 
 interface Role<Body> {

@@ -19,10 +19,10 @@ const is =
 /** The first row that fits counts. */
 export const FAILURES = [
   { kind: 'input', status: 404, fits: is(NotFound), meaning: 'There is no such node, topic, scope or fault' },
-  { kind: 'input', status: 400, fits: is(Refusal, TypeError, RangeError), meaning: 'The request is wrong' },
+  { kind: 'input', status: 400, fits: is(Refusal, TypeError, RangeError), meaning: 'The request is invalid' },
   { kind: 'assertion', status: 422, fits: is(Unmet), meaning: 'A matcher does not hold' },
-  { kind: 'timeout', status: 422, fits: is(WaitTimeout), meaning: 'The time of a wait is over' },
-  { kind: 'assertion', status: 500, fits: is(AssertionError), meaning: 'The cluster has broken one of its rules' },
+  { kind: 'timeout', status: 422, fits: is(WaitTimeout), meaning: 'A wait timed out' },
+  { kind: 'assertion', status: 500, fits: is(AssertionError), meaning: 'The cluster has violated an invariant' },
   { kind: 'unsupported', status: 501, fits: needsEmbeddedCluster, meaning: 'The call needs an embedded cluster: skip the test' },
   { kind: 'kafka', status: 409, fits: is(KafkaError), meaning: "Kafka has refused. `code` has Kafka's name of the error" },
   { kind: 'state', status: 409, fits: () => true, meaning: 'The state does not allow it, as for a node that is down already' },

@@ -139,11 +139,11 @@ export const FAULT_ROUTES: readonly Route[] = [
   ...rowsIn('cluster').map(([name, { summary, arguments: body }]): Route => {
     return { method: 'POST', path: `/${name}`, summary, ...(body && { body }), ...ACTIONS[name] }
   }),
-  { method: 'GET', path: '/faults', summary: 'The faults of requests', answer: list(CAUSED), act: ({ faults }) => faults.all() },
+  { method: 'GET', path: '/faults', summary: 'The request faults', answer: list(CAUSED), act: ({ faults }) => faults.all() },
   {
     method: 'DELETE',
     path: '/faults/{id}',
-    summary: 'Ends a fault of requests',
+    summary: 'Ends a request fault',
     answer: CAUSED,
     act: ({ faults, path }) => faults.end(path['id']!),
   },

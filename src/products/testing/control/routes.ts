@@ -17,8 +17,8 @@ const REQUEST = fields({
   groups: list(text('Name of a consumer group')),
   node: whole('Node that received the request'),
   timestamp: whole('Time of arrival in milliseconds since 1970'),
-  answered: flag('False while the request waits, and for good if it gets no answer'),
-  error: text('The first error in the answer; missing if there is none'),
+  answered: flag('False while the request waits, and stays false if it gets no response'),
+  error: text('The first error in the response; missing if there is none'),
 })
 /** An answer that is plain text in place of JSON. */
 export const TEXT: Value = { type: 'string', description: 'Contents of the file' }
@@ -44,7 +44,7 @@ const WHOLE_CLUSTER: readonly Route[] = [
     method: 'POST',
     path: '/reset',
     summary:
-      'Makes the cluster as it was at its start: as the end of a scope, but it also removes what is older than all scopes, and empties GET /requests',
+      'Resets the cluster to its initial state. Works like the end of a scope, but also removes everything created outside scopes, and empties GET /requests',
     answer: WHOLE_STATUS,
     async act(call) {
       await call.bed.renew({ mayRejoin: true })
@@ -74,7 +74,7 @@ const WHOLE_CLUSTER: readonly Route[] = [
   {
     method: 'POST',
     path: '/check',
-    summary: 'Checks that the cluster keeps its rules, such as equal logs of all in-sync replicas; status 500 names those that are broken',
+    summary: "Checks the cluster's invariants, such as equal logs of all in-sync replicas; status 500 lists the violations",
     answer: fields({}),
     async act({ cluster }) {
       await cluster.check()

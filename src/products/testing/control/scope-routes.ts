@@ -77,7 +77,7 @@ export const SCOPE_ROUTES: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/scopes/{id}',
-    summary: 'Ends a scope: undoes all faults, removes what is younger than the scope, and responds when the cluster is at rest',
+    summary: 'Ends a scope: undoes all faults, removes everything created since it began, and responds when the cluster has settled',
     answer: fields({ strays: flag('A client that was left open may create a topic again: give the next test another cluster') }, []),
     async act({ bed, scopes, faults, path }) {
       if (await scopes.end(path['id']!)) faults.clear()
@@ -91,7 +91,7 @@ export const SCOPE_ROUTES: readonly Route[] = [
       partitions: whole('Default: `num.partitions`', 1),
       replicas: {
         ...either(whole(undefined, 1, 32_767), list(list(whole()))),
-        description: 'Their number, or their node ids for each partition',
+        description: 'Number of replicas, or their node ids for each partition',
       },
       config: mapOf(SETTING, 'Settings of the topic'),
     }),
@@ -99,7 +99,7 @@ export const SCOPE_ROUTES: readonly Route[] = [
     act: async (kafka, body) => ({ name: await kafka.createTopic(body) }),
   }),
   inScope<{ topics: string[] }>('ensure-topics', {
-    summary: 'Creates those of the topics that do not exist',
+    summary: 'Creates the listed topics that do not exist yet',
     body: fields({ topics: list(text(), 'Each as `NAME[:PARTITIONS[:REPLICAS[:compact]]]`') }, ['topics']),
     answer: NOTHING,
     act: (kafka, { topics }) => kafka.createListed(topics).then(() => ({})),
@@ -126,13 +126,14 @@ export const SCOPE_ROUTES: readonly Route[] = [
   }),
   inScope<{ topic: string; cursor?: string }>('peek', {
     summary: 'As `next`, but the record stays unread. For callers that choose a record themselves, and then `take` it',
-    body: fields({ topic: TOPIC, cursor: text('From the last answer: goes on after that record, within the same time limit'), ...WAIT }, [
-      'topic',
-    ]),
+    body: fields(
+      { topic: TOPIC, cursor: text('From the last response: continues after that record, within the same time limit'), ...WAIT },
+      ['topic'],
+    ),
     answer: fields({ record: RECORD, cursor: text() }),
     async act(kafka, { topic, cursor }, patience, { bed: { clock } }) {
       const [, after, startedAt] = /^(\d+)@(\d+)$/.exec(cursor ?? `0@${Math.floor(clock.now())}`) ?? []
-      if (after === undefined) throw new TypeError('cursor must come from the last answer of peek.')
+      if (after === undefined) throw new TypeError('cursor must come from the last response of peek.')
       const waitedMs = Math.max(0, clock.now() - Number(startedAt))
       const { record, number } = await kafka.peek(topic, { ...patience, after: Number(after), waitedMs })
       return { record: answerOf(kafka, record), cursor: `${number}@${startedAt}` }
@@ -190,12 +191,12 @@ export const SCOPE_ROUTES: readonly Route[] = [
   ),
   matcher<{ group: string; lag: number }>(
     'lag',
-    'Waits until this many records wait for the group',
+    'Waits until the group has this lag',
     fields({ group: GROUP, lag: whole() }, ['group', 'lag']),
     (kafka, { group, lag }) => hasLag(kafka, group, lag),
   ),
   inScope('explain', {
-    summary: 'Describes topics and groups, for the message of a wait of your own that has failed',
+    summary: 'Describes topics and groups, for the error message when your own wait fails',
     body: NOTHING,
     answer: fields({ text: text() }),
     act: kafka => once(kafka, async () => ({ text: await kafka.explain() })),

@@ -90,7 +90,7 @@ const OPTIONS = optionsOf(START_CLUSTER_OPTIONS, {
     snapshot: 'Use from.',
     seed: 'Use from.',
     port: 'Each node takes free ports; cluster.bootstrapServers names them.',
-    topics: 'kafka.admin().createTopics([...]) makes topics.',
+    topics: 'kafka.admin().createTopics([...]) creates topics.',
   },
 })
 

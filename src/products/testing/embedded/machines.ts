@@ -69,7 +69,7 @@ async function onDisk(ids: readonly number[], o: MachinesOptions): Promise<Machi
   const root = isKept ? resolve(o.directory) : `${temporaryFolder()}/ottla-${random.bytes(8).toString('hex')}`
   const there = isKept ? await nodesIn(disk, root) : []
   if (there.length > 0 && there.join() !== ids.map(id => `node-${id}`).join())
-    throw new EnvError('EEXIST', `${root} holds ${there.join(', ')}: start ${there.length} nodes on it, or name another directory.`)
+    throw new EnvError('EEXIST', `${root} holds ${there.join(', ')}: start ${there.length} nodes on it, or use another directory.`)
   return {
     byId: new Map(
       ids.map(id => {

@@ -130,7 +130,7 @@ export class Rules {
       if (difference !== undefined)
         this.broke(
           'images are equal at equal offsets',
-          `nodes ${other.nodeId} and ${node.nodeId} at offset ${node.image.offset}; one alone has ${difference}`,
+          `nodes ${other.nodeId} and ${node.nodeId} at offset ${node.image.offset}; only one of them has ${difference}`,
         )
     }
   }

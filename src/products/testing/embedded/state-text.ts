@@ -30,7 +30,7 @@ export function stateText(
     }
     lines.push(...o.last(id).map(line => `  ${line}`))
   }
-  if (o.cuts.length > 0) lines.push(`nothing passes: ${o.cuts.join(', ')}`)
+  if (o.cuts.length > 0) lines.push(`blocked links: ${o.cuts.join(', ')}`)
   return lines.join('\n')
 }
 

@@ -49,7 +49,7 @@ export async function rebalance(nodes: NodeSet, groupId: string, patience: Patie
   const { groups } = await coordinatorOf(nodes, { kind: 'group', id: groupId }, patience)
   const kind = groups.read(groupId, { read: shard => shard.assigned.kindOf(groupId), refused: () => undefined })
   if (kind === 'share' || kind === 'streams')
-    throw new Error(`${plainText(groupId)} is a ${kind} group, in which no rebalance can be ordered: expel a member instead.`)
+    throw new Error(`${plainText(groupId)} is a ${kind} group, which cannot be forced to rebalance: expel a member instead.`)
   membersOf(nodes, groupId)
   await decide(groups, { groupId, patience }, (shard, request, at) => shard.rebalance({ request, groupId }, at))
 }

@@ -96,7 +96,7 @@ export class LeaderMoves {
 
   #obstacle({ replicas, isr, addingReplicas, removingReplicas }: PartitionImage, id: number): string | undefined {
     const { state } = this.#nodes.node(id)
-    if (!replicas.includes(id)) return `it has no replica; those are on ${replicas.join(', ')}`
+    if (!replicas.includes(id)) return `it has no replica; the replicas are on ${replicas.join(', ')}`
     if (state !== 'running') return `it is ${state}`
     if (isDemoted(newestImage(this.#nodes.running)?.brokers.get(id))) return 'it is demoted'
     if (!isr.includes(id)) return 'its replica is not in sync'

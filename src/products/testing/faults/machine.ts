@@ -97,7 +97,7 @@ interface DiskFaults {
   readonly isFull: () => boolean
 }
 
-const noSpace = (doing: string) => new EnvError('ENOSPC', `${doing}: no space left (a fault of the test)`)
+const noSpace = (doing: string) => new EnvError('ENOSPC', `${doing}: no space left (injected by the test)`)
 
 function faultyDisk(disk: Disk, faults: DiskFaults): Disk {
   return {

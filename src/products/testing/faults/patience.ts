@@ -23,7 +23,8 @@ export class Patience {
     for (;;) {
       const found = look()
       if (found !== undefined) return found
-      if (clock.now() > this.#until) throw new Error(`Not within ${this.#timeoutMs} ms: ${what}.\n${this.#nodes.describe()}`)
+      if (clock.now() > this.#until)
+        throw new Error(`Timed out after ${this.#timeoutMs} ms waiting until ${what}.\n${this.#nodes.describe()}`)
       await sleep(clock, POLL_MS)
     }
   }

@@ -52,7 +52,7 @@ export const FAULT_TABLE = {
   },
   stop: {
     target: 'process',
-    summary: 'Stops a node in order',
+    summary: 'Stops a node gracefully',
     sentence: target => `${target} gets SIGTERM`,
     in: { cluster: 'stop', simulation: 'stop' },
   },
@@ -103,7 +103,7 @@ export const FAULT_TABLE = {
   },
   'one-way-partition': {
     target: 'network',
-    summary: 'Holds back all that a node sends to the other nodes. It still hears them',
+    summary: 'Holds back everything that a node sends to the other nodes. It still receives from them',
     sentence: (target, amount) => `the other nodes do not hear ${target} ${amount}`,
     in: { chaos: 'one-way-partition' },
   },
@@ -115,7 +115,7 @@ export const FAULT_TABLE = {
   },
   'clock-jump': {
     target: 'process',
-    summary: 'Sets the clock of a node wrong, until heal',
+    summary: 'Skews the clock of a node, until heal',
     arguments: fields({ offsetMs: { type: 'integer', description: 'Difference to the right time in milliseconds; negative: behind' } }, [
       'offsetMs',
     ]),
@@ -124,7 +124,7 @@ export const FAULT_TABLE = {
   },
   'hung-disk': {
     target: 'node',
-    summary: 'Lets the disk of a leader hang: no operation returns',
+    summary: 'Makes the disk of a leader hang: no operation returns',
     sentence: (target, amount) => `the disk of ${target} hangs ${amount}`,
     in: { chaos: 'hung-disk' },
   },
@@ -136,16 +136,16 @@ export const FAULT_TABLE = {
   },
   fail: {
     target: 'requests',
-    summary: 'Lets requests of clients fail: with an error of Kafka, without a response, or late',
+    summary: 'Makes client requests fail: with a Kafka error, without a response, or late',
     arguments: fields(
       {
         api: text("Name of Kafka's API, such as Produce, Fetch or OffsetCommit"),
         ...REQUEST_FILTER_FIELDS,
         partition: whole('Only this partition of `topic`. The other partitions of a request are served'),
-        error: text("Kafka's name of the error in the answer, such as NOT_ENOUGH_REPLICAS. The request is not done"),
-        loseAnswer: flag('The request is done, but the connection closes in place of the answer'),
+        error: text("Kafka's name of the error in the response, such as NOT_ENOUGH_REPLICAS. The request is not done"),
+        loseAnswer: flag('The request is done, but the connection closes in place of the response'),
         close: flag('The request is not done, and the connection closes'),
-        delayMs: whole('Time in milliseconds by which the answer is late'),
+        delayMs: whole('Delay of the response in milliseconds'),
         times,
       },
       ['api'],
@@ -161,13 +161,13 @@ export const FAULT_TABLE = {
   },
   'lost-answer': {
     target: 'requests',
-    summary: 'Carries out the next write or commit, and breaks the connection before the answer',
+    summary: 'Carries out the next write or commit, and breaks the connection before the response',
     sentence: target => `${target} loses a connection`,
     in: { simulation: 'lostAnswer' },
   },
   throttle: {
     target: 'requests',
-    summary: 'Throttles clients as a quota does: each response names a time, and the connection rests for that time',
+    summary: 'Throttles clients as a quota does: each response has a throttle time, and the connection is paused for that time',
     arguments: fields(
       {
         throttleMs: whole('The time in milliseconds', 1),
@@ -204,7 +204,7 @@ export const FAULT_TABLE = {
   },
   expel: {
     target: 'group',
-    summary: 'Removes members from a group, as if their sessions had ended. Default: all members',
+    summary: 'Removes members from a group, as if their sessions had timed out. Default: all members',
     arguments: fields(
       {
         group,

@@ -243,9 +243,9 @@ function caused(active: ActiveFault | ActiveThrottle<Subject>): CausedFault {
 function checkFilter(apis: readonly Api[], { topic, group }: RequestFilter): void {
   const names = apis.map(api => api.name).join(', ')
   if (topic !== undefined && !apis.some(api => namesTopics(api.request)))
-    throw new TypeError(`${names} requests name no topic: leave topic out.`)
+    throw new TypeError(`${names} requests have no topic: leave topic out.`)
   if (group !== undefined && !apis.some(api => namesGroups(api.request)))
-    throw new TypeError(`${names} requests name no group: leave group out.`)
+    throw new TypeError(`${names} requests have no group: leave group out.`)
 }
 
 function isSelected(request: Subject, { topic, group, clientId, node }: RequestFilter): boolean {
@@ -302,7 +302,7 @@ class ActiveFault {
       this.#errorCode !== undefined
         ? answerWithError(asked, this.#errorCode, { topic, partition })
         : close === true
-          ? new CloseConnection('a fault of the test closed the connection')
+          ? new CloseConnection('an injected fault closed the connection')
           : serve(asked)
     if (loseAnswer !== true && delayMs === undefined) return answer
     return this.#late(answer, asked, loseAnswer === true)
@@ -318,7 +318,7 @@ class ActiveFault {
     if (delayMs > 0) await this.#wait(broker.env.clock, delayMs)
     if (!isLost) return settled
     dropMemoryOf(context)
-    return new CloseConnection('a fault of the test lost the answer')
+    return new CloseConnection('a fault of the test lost the response')
   }
 
   #wait(clock: Clock, delayMs: number): Promise<void> {

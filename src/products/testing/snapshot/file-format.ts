@@ -60,18 +60,17 @@ export function readSnapshot(file: Uint8Array, name: string): ClusterState {
   try {
     text = decodeText(file)
   } catch (error) {
-    throw refuse('is no snapshot of Ottla: it is not text.', error)
+    throw refuse('is not an Ottla snapshot: it is not text.', error)
   }
   const start = text.trimStart()
   if (start === '') throw refuse('is empty.')
-  if (start.startsWith('version https://git-lfs.'))
-    throw refuse('is only the pointer that Git LFS has in its place. Fetch the file: git lfs pull')
-  if (CONFLICT.test(start)) throw refuse('holds the marks of a merge conflict. Take one side: git checkout --ours, or --theirs.')
+  if (start.startsWith('version https://git-lfs.')) throw refuse('is only a Git LFS pointer. Fetch the file: git lfs pull')
+  if (CONFLICT.test(start)) throw refuse('contains merge conflict markers. Take one side: git checkout --ours, or --theirs.')
   const end = start.indexOf('}') + 1
   const head = headOf(start.slice(0, end))
-  if (head === undefined) throw refuse('is no snapshot of Ottla: its first line is another one.')
+  if (head === undefined) throw refuse('is not an Ottla snapshot: its first line is not the snapshot header.')
   if (head.version > VERSION)
-    throw refuse(`was written by a newer Ottla (format ${head.version}, known here: ${VERSION}). Use that version.`)
+    throw refuse(`was written by a newer Ottla (format ${head.version}; this release supports ${VERSION}). Use that version.`)
   const packed = Buffer.from(start.slice(end), 'base64')
   if (checksum(packed) !== head.crc32c)
     throw refuse('is damaged: its end is missing, or characters were changed. Write it again with save().')

@@ -83,7 +83,7 @@ test('only the plan for an address outside the loopback has a warning, without i
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => write.mockRestore())
   proxyPlansOf({ proxy: ['A=localhost:1', 'B=[::1]:1', 'C=redis://:hunter2@db.invalid:1'] })
-  expect(write.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/^ottla: --proxy C: db.invalid is outside the loopback/)])
+  expect(write.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/^ottla: --proxy C: db.invalid is not a loopback address/)])
 })
 
 test('an id is found once wherever the reads divide it', () => {

@@ -90,12 +90,12 @@ test("a migration of Flyway among the project's classes is named, and refused if
 test('dbmate sorts names as text', () =>
   expect(orderOf({ '2.sql': '-- migrate:up', '10.sql': `-- migrate:up\n${TABLE}` })).toBe('10.sql 2.sql'))
 
-test('a binary dump is refused', () => expect(() => parseSqlFile('PGDMP\0')).toThrow('it is no text'))
+test('a binary dump is refused', () => expect(() => parseSqlFile('PGDMP\0')).toThrow('it is not a text file'))
 
 test.each([
   [named('V1__a.sql V2_b.sql U1__a.sql'), /not run.*: V2_b.sql$/],
   [{ 'a.sql': `\\c a\n${TABLE};\n\\c b\nCREATE TABLE u ()` }, /gets the tables of a, b$/],
-  [{ '1.sql': 'SET search_path = a', '2.sql': TABLE }, /1.sql: its search_path ends with the file/],
+  [{ '1.sql': 'SET search_path = a', '2.sql': TABLE }, /1.sql: its search_path applies only within the file/],
   [named('2_a.sql 10_b.sql'), /2_a.sql runs before 10_b.sql/],
   [named('02_a.sql 10_b.sql'), /^$/],
   [named('1_a.up.sql 2_b.sql'), /may ignore them: 2_b.sql$/],

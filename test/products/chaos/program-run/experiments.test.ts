@@ -69,7 +69,7 @@ test('a refusal hits the usual results, also if most lines of the sample become 
 
 test.each([
   ['works again', false, { outcome: expect.stringMatching(/^(ok|twice)$/) }],
-  ['takes only its error path', true, { outcome: 'stuck', detail: expect.stringContaining('none in the output of --check') }],
+  ['takes only its error path', true, { outcome: 'stuck', detail: expect.stringContaining('none has appeared in the output of --check') }],
 ])('a program with --check and a topic for bad lines is judged by its table if it %s after a restart', async (_, breaks, expected) => {
   const sample = [5, 5, 0].map(total => JSON.stringify({ id: 1, total })).join('\n')
   const program: Program = async process => {

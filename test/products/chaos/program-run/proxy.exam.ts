@@ -109,11 +109,11 @@ test.each<[string, Outcome, Work]>([
   ['skips the order', 'lost', (_, { send, bill }) => send('GET price').then(bill, ignore)],
 ])('a program that only reads, and at an error %s, is %s', async (_, outcome, work) => {
   const { experiments } = await runVirtually(working(work), { ...PROXIED, only: ['proxy-request-cut'] })
-  expect(experiments[1]).toMatchObject({ outcome, detail: expect.stringMatching(/aimed by time.*without --check/) })
+  expect(experiments[1]).toMatchObject({ outcome, detail: expect.stringMatching(/triggered by time.*without --check/) })
 })
 
 test('a program that never connects is stopped', async () => {
   const result = await runVirtually(careful(), PROXIED)
   expect(outcomesOf(result)).toEqual({ 'without-faults': 'undecided' })
-  expect(result.experiments[0]!.detail).toContain('without a connection to an address of --proxy')
+  expect(result.experiments[0]!.detail).toContain('without connecting to an address of --proxy')
 })

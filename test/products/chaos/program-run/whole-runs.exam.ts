@@ -137,7 +137,7 @@ describe('a write that is refused for good', () => {
     [
       'may shut Kafka Streams down',
       survivingItsWork(careful(), { closesClients: true }),
-      'Kafka Streams had shut down, but its process lived on, and was restarted',
+      'Kafka Streams had shut down, but its process kept running, and was restarted',
       'billing-StreamThread-1-producer',
     ],
   ])('%s', async (_, program, detail, clientId = undefined) => {
@@ -159,7 +159,7 @@ describe('a topic for errors that is named first', () => {
     ['is correct', careful({ outputs }), ['one-partition-waits', 'lost-answer', 'write-refused'], /^kept/],
     ['writes only errors', allTo('errors'), [], /^undecided.* in errors or in invoices, .* 0 outputs in invoices/],
     ['writes nothing', careful({ outputs: () => [] }), [], /^does-not-work/],
-    ['writes only errors after its restart', relapsing, ['kill-before-commit'], /^broken stuck .*none in invoices/],
+    ['writes only errors after its restart', relapsing, ['kill-before-commit'], /^broken stuck .*none has appeared in invoices/],
     ['skips an invoice that is refused', skipping(true), ['write-refused'], /^broken lost/],
     ['skips an error that is refused', skipping(false), ['write-refused'], /^broken lost/],
   ])('with a program that %s', async (_, program, only, expected) => {
@@ -213,7 +213,7 @@ describe('without a verdict', () => {
     const result = await runVirtually(program, { ...SPARSE, only: ['kill-before-commit'] })
     expect(result).toMatchObject({
       verdict: 'undecided',
-      experiments: [{}, { detail: expect.stringMatching(/in vain for its next commit$/) }],
+      experiments: [{}, { detail: expect.stringMatching(/timed out after \d+ s waiting for its next commit$/) }],
     })
   })
 })

@@ -111,7 +111,7 @@ test.each([
 })
 
 test('the sum of what the brokers saw names the missing step', () => {
-  expect(seenOf(logOf('0 start'))).toEqual(['No request of it has reached a broker.'])
+  expect(seenOf(logOf('0 start'))).toEqual(['None of its requests has reached a broker.'])
   expect(seenOf(logOf('0 fetches 9; 0 member join; 1 gets; 2 writes INVALID_RECORD', { software: 'kgo' }))).toEqual([
     'It has connected. Its client is franz-go.',
     'It has asked to join the group billing.',

@@ -32,7 +32,7 @@ test.each([
 test.each([
   ['string', '0a61', 'a value has 5 bytes, and 1 are left'],
   ['int', '0000', '1 bytes follow the value'],
-  [['null', 'int'], '04', 'it names choice 2 of 2'],
+  [['null', 'int'], '04', 'it has the union or enum index 2, but there are only 2 choices'],
   [{ type: 'array', items: 'null' }, 'feffffffff0f', 'more than 1000000 values'],
   [record({ next: ['null', 'R'] }), '02'.repeat(500), 'nested more than 200 deep'],
 ])('%j refuses bytes that do not fit', (type, hex, reason) => {

@@ -38,16 +38,16 @@ describe('the text of a schema', () => {
 
 describe('a schema is refused', () => {
   test.each([
-    ['{"type":', 'the text is no JSON'],
-    ['[]', '#: a schema is an object or a boolean, and here is []'],
-    ['{"type":"strin"}', '#/type: has "strin", which is none of null, boolean, integer, number, string, array, object'],
-    ['{"properties":{"a/b":{"maxLength":-1}}}', '#/properties/a~1b/maxLength: is no integer from 0'],
-    ['{"properties":{"a":"string"}}', '#/properties/a: a schema is an object or a boolean, and here is "string"'],
-    ['{"properties":["a"]}', '#/properties: is no object with schemas'],
-    ['{"required":true}', '#/required: is no array of different strings'],
-    ['{"anyOf":[]}', '#/anyOf: is no list of schemas'],
-    ['{"multipleOf":0}', '#/multipleOf: is no number above 0'],
-    ['{"exclusiveMinimum":true}', '#/exclusiveMinimum: is no number'],
+    ['{"type":', 'the text is not JSON'],
+    ['[]', '#: a schema must be an object or a boolean, but found []'],
+    ['{"type":"strin"}', '#/type: has "strin", which is not one of null, boolean, integer, number, string, array, object'],
+    ['{"properties":{"a/b":{"maxLength":-1}}}', '#/properties/a~1b/maxLength: is not an integer of 0 or more'],
+    ['{"properties":{"a":"string"}}', '#/properties/a: a schema must be an object or a boolean, but found "string"'],
+    ['{"properties":["a"]}', '#/properties: is not an object with schemas'],
+    ['{"required":true}', '#/required: is not an array of different strings'],
+    ['{"anyOf":[]}', '#/anyOf: is not a list of schemas'],
+    ['{"multipleOf":0}', '#/multipleOf: is not a number above 0'],
+    ['{"exclusiveMinimum":true}', '#/exclusiveMinimum: is not a number'],
     ['{"$ref":"#/definitions/A"}', '#/$ref: there is no "#/definitions/A"'],
     ['{"items":{"$ref":"other.json"}}', '#/items/$ref: neither the schema nor a reference has the id or name "other.json"'],
     ['{"$ref":"#/shapes/A","shapes":{"A":{"type":5}}}', '#/shapes/A/type: has 5'],
@@ -59,11 +59,12 @@ describe('a schema is refused', () => {
   test('by the rules of its draft, and that is 7 if it names none', () => {
     const exclusive = { minimum: 1, exclusiveMinimum: true }
     expect(() => parse({ $schema: DRAFTS[4], ...exclusive })).not.toThrow()
-    expect(() => parse({ $schema: DRAFTS[4], not: false })).toThrow('a schema is an object, and here is false')
-    for (const draft of [6, 7, 2019, 2020] as const) expect(() => parse({ $schema: DRAFTS[draft], ...exclusive })).toThrow('is no number')
+    expect(() => parse({ $schema: DRAFTS[4], not: false })).toThrow('a schema must be an object, but found false')
+    for (const draft of [6, 7, 2019, 2020] as const)
+      expect(() => parse({ $schema: DRAFTS[draft], ...exclusive })).toThrow('is not a number')
     // `prefixItems` is no keyword before 2020-12, so nobody reads it.
     expect(() => parse({ prefixItems: 5 })).not.toThrow()
-    expect(() => parse({ $schema: DRAFTS[2020], prefixItems: 5 })).toThrow('is no list of schemas')
+    expect(() => parse({ $schema: DRAFTS[2020], prefixItems: 5 })).toThrow('is not a list of schemas')
   })
 })
 
@@ -151,7 +152,7 @@ const CHANGES: readonly [change: string, writer: object, reader: object, verdict
     'multipleOf changes',
     { type: 'integer', multipleOf: 2 },
     { type: 'integer', multipleOf: 3 },
-    '#/multipleOf: numbers need not have been multiples of 3.',
+    '#/multipleOf: numbers must now be multiples of 3.',
   ],
 
   ['an enum gets a value', { enum: ['a', 'b'] }, { enum: ['b', 'c', 'a'] }, READABLE],
@@ -222,14 +223,14 @@ const CHANGES: readonly [change: string, writer: object, reader: object, verdict
     'dependencies are added',
     closed({ a: text, b: text }),
     closed({ a: text, b: text }, { dependencies: { a: ['b'] } }),
-    '#: the property "a" needs more properties beside it.',
+    '#: the property "a" now requires more properties to be present.',
   ],
   ['dependencies get fewer', { type: 'object', dependencies: { a: ['b', 'c'] } }, { type: 'object', dependencies: { a: ['c'] } }, READABLE],
   [
     'a dependency is a schema that changes',
     { type: 'object', dependencies: { a: { required: ['b'] } } },
     { type: 'object', dependencies: { a: { required: ['c'] } } },
-    '#: beside the property "a", more is expected now.',
+    '#: objects with the property "a" must now meet more conditions.',
   ],
 
   ['items change', { type: 'array', items: integer }, { type: 'array', items: text }, '#/items: the type integer is no longer allowed.'],
@@ -268,7 +269,7 @@ const CHANGES: readonly [change: string, writer: object, reader: object, verdict
     'a union loses an alternative',
     { anyOf: [text, integer] },
     { anyOf: [text, { type: 'null' }] },
-    '#/anyOf: no alternative takes all values, for values of the writer’s #/anyOf/1.',
+    '#/anyOf: no alternative accepts all values, for values of the writer’s #/anyOf/1.',
   ],
   [
     'a union becomes one of its alternatives',
@@ -287,7 +288,7 @@ const CHANGES: readonly [change: string, writer: object, reader: object, verdict
     READABLE,
   ],
   ['not excludes less', { not: { type: ['string', 'null'] } }, { not: text }, READABLE],
-  ['not excludes more', { not: text }, { not: { type: ['string', 'null'] } }, '#/not: excluded values were allowed.'],
+  ['not excludes more', { not: text }, { not: { type: ['string', 'null'] } }, '#/not: values that were allowed are now excluded.'],
   ['a condition stays', { if: integer, else: { maxLength: 5 } }, { if: integer, else: { maxLength: 6 } }, READABLE],
   ['a condition is added', {}, { if: integer, else: { maxLength: 6 } }, '#/if: the condition was added or changed.'],
 ]
@@ -365,7 +366,7 @@ describe('schemas of', () => {
       ZOD,
       '"cancelled"',
       '"canceled"',
-      ['#/definitions/Event/anyOf: no alternative takes all values, for values of the writer’s #/definitions/Event/anyOf/1.'],
+      ['#/definitions/Event/anyOf: no alternative accepts all values, for values of the writer’s #/definitions/Event/anyOf/1.'],
     ],
     ['pydantic, with a state more', PYDANTIC, '"paid"]', '"paid", "lost"]', []],
     ['pydantic, with a stricter line', PYDANTIC, '"required": ["sku"]', '"required": ["sku", "quantity"]', []],

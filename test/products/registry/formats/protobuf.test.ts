@@ -209,7 +209,7 @@ describe('a serialized descriptor', () => {
   test('with names that are none is refused', () => {
     const file = descriptor(parse('syntax = "proto3"; message A {}'))
     file.messageType[0]!.name = 'A { } message B'
-    expect(() => parse(Buffer.from(toBinary(FileDescriptorProtoSchema, file)).toString('base64'))).toThrow('is no name')
+    expect(() => parse(Buffer.from(toBinary(FileDescriptorProtoSchema, file)).toString('base64'))).toThrow('is not a valid name')
   })
 })
 
@@ -265,9 +265,9 @@ enum E {
   })
 
   test.each([
-    ['optional E a = 1 [default = Y];', 'A.a: "Y" is no value of "E"'],
-    ['optional A a = 1 [default = 5];', 'A.a: "5" is no value of "A"'],
-    ['repeated string a = 1 [default = "b"];', 'A.a: a repeated field has no default value'],
+    ['optional E a = 1 [default = Y];', 'A.a: "Y" is not a value of "E"'],
+    ['optional A a = 1 [default = 5];', 'A.a: "5" is not a value of "A"'],
+    ['repeated string a = 1 [default = "b"];', 'A.a: a repeated field cannot have a default value'],
   ])('refuses the default value of %s', (field, reason) => {
     expect(() => parse(`message A { ${field} } enum E { X = 0; }`)).toThrow(reason)
   })
@@ -277,7 +277,7 @@ enum E {
       `syntax = "proto3"; message A { repeated .A.BEntry b = 1; message BEntry { option map_entry = true; ${fields} } }`
     const map = parse('syntax = "proto3"; message A { map<string, int32> b = 1; }')
     expect(parse(entries('int32 value = 2; string key = 1;')).normalizedText).toBe(map.normalizedText)
-    expect(() => parse(entries('string key = 1;'))).toThrow('A.BEntry: an entry of a map has a key with number 1 and a value with number 2')
+    expect(() => parse(entries('string key = 1;'))).toThrow('A.BEntry: a map entry must have a key with number 1 and a value with number 2')
   })
 
   test('keeps an option that nobody has defined', () => {
@@ -295,13 +295,13 @@ enum E {
     ['message A { Foo a = 1; }', 'A.a: there is no message or enum "Foo" here or in an import'],
     ['message A { google.protobuf.Timestamp a = 1; }', 'no message or enum "google.protobuf.Timestamp"'],
     ['message A { required string a = 1; }', 'only proto2 has "required"'],
-    ['message A { map<float, string> a = 1; }', 'a key of a map is a string, a bool or an integer'],
+    ['message A { map<float, string> a = 1; }', 'a map key must be a string, a bool or an integer'],
     ['message A { oneof x { } }', 'the oneof "x" has no field'],
     ['message A { string a = 1;', 'the text ends'],
     ['message A { /* }', 'line 2, column 13: the comment has no end'],
     ['option java_package = "a', 'line 2, column 23: the string has no end'],
     ['enum A { }', 'the enum "A" has no value'],
-    ['enum A { X = 1; }', 'A: the first value of an enum is 0 in proto3'],
+    ['enum A { X = 1; }', 'A: the first value of an enum must be 0 in proto3'],
     ['enum A { X = 0; Y = 0; }', 'without the option allow_alias'],
     ['message A { string a = 1 [deprecated = "x"]; }', 'A: option "deprecated": expected a number or a name'],
     ['import "other.proto";', 'no reference has the name "other.proto", which is imported'],

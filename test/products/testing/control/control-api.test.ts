@@ -132,7 +132,7 @@ describe('a mistake is answered with what is right', () => {
     ['POST /faults', { api: 'Produce', eror: 'X' }, 400, 'There is no field eror. Did you mean error?'],
     ['POST /faults', { error: 'X' }, 400, "The body needs the field api: Name of Kafka's API"],
     ['POST /faults', { api: 'Prodce', close: true }, 400, 'There is no API Prodce. Did you mean Produce?'],
-    ['POST /faults', { api: 'Produce', times: 0, close: true }, 400, 'fault.times must be a whole number from 1 on, not 0'],
+    ['POST /faults', { api: 'Produce', times: 0, close: true }, 400, 'fault.times must be a whole number of 1 or more, not 0'],
     ['POST /partition', { from: [1], to: [1] }, 409, '1 is on both sides of the partition'],
     ['GET /requests?topics=a', undefined, 400, 'There is no parameter topics. Did you mean topic?'],
   ])('%s %j', async (line, body, status, message) => {

@@ -91,6 +91,6 @@ test('two controllers in one epoch are reported', async () => {
 
 test('different images at one offset are reported', async () => {
   expect(await verdictOn({ id: 1, image: imageWith({}) }, { id: 2, image: imageWith({ partitionEpoch: 8 }) })).toMatch(
-    /^images are equal at equal offsets: nodes 1 and 2 at offset 10; one alone has .*"partitionEpoch":9/,
+    /^images are equal at equal offsets: nodes 1 and 2 at offset 10; only one of them has .*"partitionEpoch":9/,
   )
 })

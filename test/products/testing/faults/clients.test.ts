@@ -115,7 +115,7 @@ describe('groups', () => {
     await classicMember({ groupId: 'makes-the-offsets-topic' })
     const request = { groupId, memberId: 'a', memberEpoch: 0, rackId: null, subscribedTopicNames: [topic] }
     const { memberEpoch } = await requestDirectly(cluster.brokers[0]!, ShareGroupHeartbeat, request)
-    await expect(cluster.rebalance(groupId)).rejects.toThrow('is a share group, in which no rebalance can be ordered: expel')
+    await expect(cluster.rebalance(groupId)).rejects.toThrow('is a share group, which cannot be forced to rebalance: expel')
     expect(await cluster.expel(groupId)).toEqual(['a'])
     const { errorCode } = await requestDirectly(cluster.brokers[0]!, ShareGroupHeartbeat, { ...request, memberEpoch: memberEpoch! })
     expect(errorName(errorCode!)).toBe('UNKNOWN_MEMBER_ID')

@@ -71,7 +71,9 @@ test('a replica that is not in sync cannot lead', async () => {
 test('a move that the controller cannot decide ends at its time limit', async () => {
   await cluster.partition([1], [2, 3])
   await cluster.partition([2], [3])
-  await expect(cluster.moveLeader(topic, 0, { timeoutMs: 200 })).rejects.toThrow('Not within 200 ms: the controller makes node')
+  await expect(cluster.moveLeader(topic, 0, { timeoutMs: 200 })).rejects.toThrow(
+    'Timed out after 200 ms waiting until the controller makes node',
+  )
   await cluster.heal()
 })
 

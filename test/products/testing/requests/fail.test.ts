@@ -131,8 +131,8 @@ describe('a mistake is named with what is right', () => {
     ['Produce', { error: 'NONE' }, 'There is no error NONE.'],
     ['Produce', {}, "Say how the request fails: { error: 'NOT_ENOUGH_REPLICAS' }"],
     ['Produce', { error: 'NOT_ENOUGH_REPLICAS', close: true }, 'A request fails in one way'],
-    ['Produce', { close: true, group: 'billing' }, 'Produce requests name no group'],
-    ['Heartbeat', { close: true, topic: 'orders' }, 'Heartbeat requests name no topic'],
+    ['Produce', { close: true, group: 'billing' }, 'Produce requests have no group'],
+    ['Heartbeat', { close: true, topic: 'orders' }, 'Heartbeat requests have no topic'],
     ['Produce', { close: true, node: 7 }, 'There is no node 7'],
     ['Produce', 'NOT_ENOUGH_REPLICAS', "cluster.fail: fault must be a fault such as { error: 'NOT_ENOUGH_REPLICAS' }"],
   ])('%s %j', (api, fault, message) => {

@@ -48,10 +48,10 @@ test.each<[string, () => Buffer, string]>([
   [
     'a file of a newer release',
     () => Buffer.from(text().replace('"version":1', '"version":2')),
-    'was written by a newer Ottla (format 2, known here: 1)',
+    'was written by a newer Ottla (format 2; this release supports 1)',
   ],
-  ['another text', () => Buffer.from('{"name":"orders"}\n'), 'is no snapshot of Ottla'],
-  ['a picture', () => Buffer.from([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0xff]), 'is no snapshot of Ottla: it is not text'],
+  ['another text', () => Buffer.from('{"name":"orders"}\n'), 'is not an Ottla snapshot'],
+  ['a picture', () => Buffer.from([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0xff]), 'is not an Ottla snapshot: it is not text'],
   ['an empty file', () => Buffer.alloc(0), 'is empty'],
   [
     'the pointer of Git LFS',
@@ -61,7 +61,7 @@ test.each<[string, () => Buffer, string]>([
   [
     'a file with a merge conflict',
     () => Buffer.from(text().replace(/\n(.+)\n/, '\n<<<<<<< HEAD\n$1\n=======\nH4sI\n>>>>>>> main\n')),
-    'holds the marks of a merge conflict',
+    'contains merge conflict markers',
   ],
 ])('%s is refused with the reason', async (_, bytes, message) => {
   writeFileSync(path, bytes())

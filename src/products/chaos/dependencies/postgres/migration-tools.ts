@@ -132,7 +132,7 @@ function sqitchList({ paths, read }: SqlFolder): string[] | undefined {
 
 function onlyOne(paths: readonly string[], name: string): [path?: string, root?: string] {
   const [path, other] = paths.filter(each => `/${each}`.endsWith(`/${name}`))
-  if (other !== undefined) throw new SqlFileError(`it has several files named ${name}. Name the folder of one`)
+  if (other !== undefined) throw new SqlFileError(`it has several files named ${name}. Specify a folder that has only one`)
   return path === undefined ? [] : [path, path.slice(0, -name.length)]
 }
 
@@ -154,7 +154,7 @@ function liquibaseList({ paths, read }: SqlFolder): string[] | undefined {
       // A path starts at its changelog, or at the class path, which may lie above the folder.
       const places = [log.replace(/[^/]*$/, '') + parts.join('/'), ...parts.map((_, i) => parts.slice(i).join('/'))]
       const found = places.map(place => paths.filter(path => `${path}/`.startsWith(`${place}/`))).find(files => files.length > 0)
-      if (found === undefined) throw new SqlFileError(`${plainText(log)} includes ${plainText(given!)}, which is not there. ${WAY_OUT}`)
+      if (found === undefined) throw new SqlFileError(`${plainText(log)} includes ${plainText(given!)}, which does not exist. ${WAY_OUT}`)
       return found.filter(path => path.endsWith('.sql') || logs.includes(path)).sort()
     })
   }

@@ -61,7 +61,7 @@ const UNKNOWN_DOWN = /^--[^\w\n]*(\w+[^\w\n]+)?(downs?|downgrade|undo|rollback|r
 
 /** @throws SqlFileError */
 export function parseSqlFile(saved: string, tool = PSQL): FileStatement[] {
-  if (saved.includes('\0')) throw new SqlFileError('it is no text. Dump a database with pg_dump --schema-only --format=plain')
+  if (saved.includes('\0')) throw new SqlFileError('it is not a text file. Dump a database with pg_dump --schema-only --format=plain')
   // DOS ends a file with Ctrl-Z.
   const text = upPartOf(saved.replace(/\r+\n?/g, '\n').split('\x1a')[0]!, tool)
   const mayHaveDown = tool === PSQL || tool === UNKNOWN
@@ -129,7 +129,9 @@ export function databasesIn(files: readonly SqlFile[]): string[] {
       const other = databases.get(table) ?? database
       const clash = plainText(`${table} is a table of two databases, ${other} and ${database}`)
       if (other !== database)
-        throw new SqlFileError(`${path}, line ${lineNumber}: ${clash}. A run has one. Give --sql only the program's part, or use --migrate`)
+        throw new SqlFileError(
+          `${path}, line ${lineNumber}: ${clash}. A run has only one database. Give --sql only the program's part, or use --migrate`,
+        )
       databases.set(table, database)
     }
   }

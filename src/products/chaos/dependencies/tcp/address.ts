@@ -27,8 +27,8 @@ export function parseServerAddress(text: string): ServerAddress | string {
   const [, scheme = '', login, dial = '', hostAndPort = '', rest = ''] = FORM.exec(isPort ? `localhost:${text}` : text) ?? []
   const server = parseAddress(hostAndPort)
   if (server === undefined || /@.*:\d|^[^=]*@/s.test(rest))
-    return 'expected a URL with a port, such as redis://localhost:6399, or HOST:PORT, or a port. Use %-escapes for signs in a password'
-  if (/^,[^=,/?]+([,/?]|$)/.test(rest)) return 'the driver could reach the further servers without the proxy. Name only one'
+    return 'expected a URL with a port, such as redis://localhost:6399, or HOST:PORT, or a port. Use %-escapes for special characters in a password'
+  if (/^,[^=,/?]+([,/?]|$)/.test(rest)) return 'the driver could reach the other servers without the proxy. Name only one'
   // A certificate may be for `localhost`. Otherwise that name is avoided, because MySQL's own clients take it for a Unix socket.
   const host = server.host === 'localhost' && ASKS_FOR_TLS.test(`${scheme}${rest}`) ? 'localhost' : '127.0.0.1'
   const start = `${scheme}${login === undefined ? '' : `${login}@`}${dial}`

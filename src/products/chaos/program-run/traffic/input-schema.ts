@@ -122,7 +122,7 @@ function parsedAs(type: SchemaType, text: string): ParsedSchema {
   } catch (cause) {
     if (!(cause instanceof InvalidSchemaError)) throw cause
     const name = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON' }[type]
-    throw new SampleError(`it is no ${name} schema that stands alone: ${plainMessage(cause.message)}`, { cause })
+    throw new SampleError(`it is not a self-contained ${name} schema: ${plainMessage(cause.message)}`, { cause })
   }
 }
 

@@ -47,7 +47,7 @@ export function readRecords<T>(
       if (cause instanceof SampleError) throw new SampleError(`line ${lineNumber}: ${cause.message}`, { cause })
       const word = /[:,[]\s*(-?Infinity|NaN|None|True|False)\b/.exec(json)?.[1]
       const reason = word === undefined ? plainText((cause as Error).message.replace(/ at position \d+$/, '')) : `JSON has no ${word}`
-      throw new SampleError(`line ${lineNumber} is no JSON: ${reason}. Each line is an object such as {"id": 1}`, { cause })
+      throw new SampleError(`line ${lineNumber} is not JSON: ${reason}. Each line is an object such as {"id": 1}`, { cause })
     }
   })
   if (lines.length === 0) throw new SampleError('it has no lines with a value. Each line is an object such as {"id": 1}')
@@ -89,7 +89,7 @@ function recordOf(document: unknown, hasTopics: boolean): SavedRecord | undefine
     return { value, key, headers: pairs, topic: typeof topic === 'string' ? topic : undefined, form: 'record' }
   }
   if (isRecord && isSaved)
-    throw new SampleError('the value of this record is no JSON object. Save it as JSON, and give its schema to --schema')
+    throw new SampleError('the value of this record is not a JSON object. Save it as JSON, and give its schema to --schema')
   return { value: document, key: undefined, headers: [], form: isSaved && (given ?? key) !== undefined ? 'unknown export' : 'value' }
 }
 

@@ -46,7 +46,7 @@ export function pathOf(record: SavedRecord, field: string): Path | undefined {
 export function slotAt(record: SavedRecord, { field, path }: Pick<Slot, 'field' | 'path'>, rules: IdRules): Slot {
   const [given, old] = [valueAt(record, path), idAt(record, path)]
   if (old === undefined)
-    throw new SampleError(`the field ${plainText(field)} is ${plainText(stringify(given)!)}: an id must be a number or a text`)
+    throw new SampleError(`the field ${plainText(field)} is ${plainText(stringify(given)!)}: an id must be a number or a string`)
   const form = given === old ? fittingForm(old, id => path[0] !== 'value' || rules(path.slice(1), id)) : String
   return { field, path, old, idOf: form ?? (number => textId(old, number)), isFit: form !== undefined }
 }

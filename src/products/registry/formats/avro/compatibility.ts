@@ -57,11 +57,11 @@ function compareOnce(reader: AvroType, writer: AvroType, path: string, verdicts:
     if (reader.size === writer.size) return reasons
     return [
       ...reasons,
-      `FIXED_SIZE_MISMATCH: ${nameOf(reader)} at ${shown(path)} has ${reader.size} bytes, and ${writer.size} in the writer`,
+      `FIXED_SIZE_MISMATCH: ${nameOf(reader)} at ${shown(path)} has ${reader.size} bytes, but ${writer.size} in the writer`,
     ]
   }
   if (reader.kind === writer.kind || PROMOTED[reader.kind]?.includes(writer.kind)) return []
-  return [`TYPE_MISMATCH: the type at ${shown(path)} is ${reader.kind}, and ${writer.kind} in the writer`]
+  return [`TYPE_MISMATCH: the type at ${shown(path)} is ${reader.kind}, but ${writer.kind} in the writer`]
 }
 
 function compareBranch(reader: AvroType, branch: AvroType, path: string, verdicts: Verdicts): readonly string[] {
@@ -85,7 +85,7 @@ function candidates(union: UnionType, writer: AvroType, { byName }: Verdicts): r
 /** The namespaces may differ. */
 function compareNames(reader: NamedType, writer: NamedType, path: string): readonly string[] {
   if (reader.name.name === writer.name.name || reader.aliases.some(({ full }) => full === writer.name.full)) return []
-  return [`NAME_MISMATCH: the type at ${shown(path)} is ${reader.name.full}, and ${writer.name.full} in the writer`]
+  return [`NAME_MISMATCH: the type at ${shown(path)} is ${reader.name.full}, but ${writer.name.full} in the writer`]
 }
 
 function compareFields(reader: RecordType, writer: RecordType, path: string, verdicts: Verdicts): readonly string[] {
@@ -93,7 +93,7 @@ function compareFields(reader: RecordType, writer: RecordType, path: string, ver
   return reader.fields.flatMap((field, i) => {
     const place = `${path}/fields/${i}`
     const found = [...new Set([field.name, ...field.aliases])].flatMap(name => written.get(name) ?? [])
-    if (found.length > 1) return [`TYPE_MISMATCH: the field ${field.name} at ${place} stands for several fields of the writer`]
+    if (found.length > 1) return [`TYPE_MISMATCH: the field ${field.name} at ${place} matches several fields of the writer`]
     if (found.length === 1) return compare(field.type, found[0]!.type, `${place}/type`, verdicts)
     return field.default !== undefined
       ? []

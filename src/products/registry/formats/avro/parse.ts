@@ -44,7 +44,7 @@ export function parseAvro(text: string, known: NamedTypes): AvroType {
 function readType(value: Json | undefined, space: string | undefined, known: NamedTypes): AvroType {
   if (typeof value === 'string') return find(value, space, known)
   if (Array.isArray(value)) return readUnion(value, space, known)
-  if (!isObject(value)) throw new InvalidSchemaError(`${jsonText(value ?? null)} is no type`)
+  if (!isObject(value)) throw new InvalidSchemaError(`${jsonText(value ?? null)} is not a type`)
   const kind = textOf(value, 'type')
   if (kind === undefined) throw new InvalidSchemaError(`no type: ${jsonText(value)}`)
   if (isPrimitiveName(kind)) return { kind, attributes: attributesOf(value, RESERVED) }
@@ -129,7 +129,7 @@ function readField(value: Json, record: Name, known: NamedTypes): Field {
 function numberIn(text: string, place: string): Json {
   const value = Number(text)
   if (text.trim() === '' || (Number.isNaN(value) && text.trim() !== 'NaN'))
-    throw new InvalidSchemaError(`${place} has the default ${JSON.stringify(text)}, which is no number`)
+    throw new InvalidSchemaError(`${place} has the default ${JSON.stringify(text)}, which is not a number`)
   return new JsonNumber(/^-?\d+$/.test(text.trim()) ? `${text.trim()}.0` : text.trim())
 }
 
@@ -144,7 +144,7 @@ function readEnum(value: JsonObject, space: string | undefined, known: NamedType
   const twice = firstTwice(symbols)
   if (twice !== undefined) throw new InvalidSchemaError(`the enum ${parts.name.full} has the symbol ${twice} twice`)
   if (typeof fallback === 'string' && !symbols.includes(fallback))
-    throw new InvalidSchemaError(`the enum ${parts.name.full} has the default ${fallback}, which is none of its symbols`)
+    throw new InvalidSchemaError(`the enum ${parts.name.full} has the default ${fallback}, which is not one of its symbols`)
   const type = { kind: 'enum' as const, symbols, default: typeof fallback === 'string' ? fallback : undefined, ...parts }
   define(type, known)
   return type
@@ -185,7 +185,7 @@ function readName(text: string, outerSpace: string | undefined): Name {
 
 function checkName(name: string): void {
   if (!/^[\p{L}_][\p{L}\p{Nd}_]*$/u.test(name))
-    throw new InvalidSchemaError(`${JSON.stringify(name)} is no valid name: use letters, digits and _, and begin with no digit`)
+    throw new InvalidSchemaError(`${JSON.stringify(name)} is not a valid name: use letters, digits and _, and begin with no digit`)
 }
 
 function define(type: NamedType, known: NamedTypes): void {

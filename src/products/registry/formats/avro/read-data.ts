@@ -126,7 +126,8 @@ export class DataReader {
 
   #oneOf<T>(choices: readonly T[]): T {
     const index = Number(this.long())
-    if (index < 0 || index >= choices.length) throw new UnfitDataError(`it names choice ${index} of ${choices.length}`)
+    if (index < 0 || index >= choices.length)
+      throw new UnfitDataError(`it has the union or enum index ${index}, but there are only ${choices.length} choices`)
     return choices[index]!
   }
 

@@ -182,10 +182,10 @@ export class Comparison {
       const first = found.length === 1 ? found[0]!() : undefined
       if (first !== undefined) reasons.push(...first)
       else if (!found.some(reasonsOf => reasonsOf().length === 0))
-        reasons.push(`${reader.place}/${keyword}: no alternative takes all values.`)
+        reasons.push(`${reader.place}/${keyword}: no alternative accepts all values.`)
     }
     if (reader.not !== undefined && !this.#isExcluded(facts, reader.not()))
-      reasons.push(`${reader.place}/not: excluded values were allowed.`)
+      reasons.push(`${reader.place}/not: values that were allowed are now excluded.`)
     const { condition } = reader
     if (condition !== undefined) {
       const [ifSchema, then, otherwise] = [condition.if(), condition.then(), condition.else()]
@@ -236,7 +236,7 @@ function numberReasons(facts: ValueConstraints, reader: Schema): string[] {
   const { multipleOf } = reader
   const factors = facts.schemas.flatMap(schema => schema.multipleOf ?? [])
   if (multipleOf !== undefined && !(isInteger ? [1, ...factors] : factors).some(factor => isMultiple(factor, multipleOf)))
-    reasons.push(`${reader.place}/multipleOf: numbers need not have been multiples of ${multipleOf}.`)
+    reasons.push(`${reader.place}/multipleOf: numbers must now be multiples of ${multipleOf}.`)
   return reasons
 }
 

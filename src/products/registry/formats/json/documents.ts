@@ -133,7 +133,7 @@ function checkSchema({ value, draft, place }: Found): void {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return
   if (typeof value === 'boolean' && (draft > 4 || /\/additional(Properties|Items)$/.test(place))) return
   const found = JSON.stringify(value)?.slice(0, 50)
-  throw new InvalidSchemaError(`${place}: a schema is an object${draft > 4 ? ' or a boolean' : ''}, and here is ${found}`)
+  throw new InvalidSchemaError(`${place}: a schema must be an object${draft > 4 ? ' or a boolean' : ''}, but found ${found}`)
 }
 
 /** @returns the schemas in a schema, with their paths */
@@ -159,12 +159,12 @@ function checkKeywords({ value, draft, place }: Found): [path: string, schema: u
         else inside.push([keyword, held])
         break
       case 'schemas':
-        if (!Array.isArray(held) || held.length === 0) return fail('is no list of schemas')
+        if (!Array.isArray(held) || held.length === 0) return fail('is not a list of schemas')
         addAll(held.entries())
         break
       case 'schemas by name':
       case 'schemas or names by name':
-        if (typeof held !== 'object' || held === null || Array.isArray(held)) return fail('is no object with schemas')
+        if (typeof held !== 'object' || held === null || Array.isArray(held)) return fail('is not an object with schemas')
         for (const [key, schema] of Object.entries(held)) {
           const isNames = shape === 'schemas or names by name' && Array.isArray(schema)
           if (!isNames) addAll([[key, schema]])

@@ -87,29 +87,29 @@ export function problemWith(value: unknown, shape: PlainShape): string | undefin
     case 'boolean':
       return typeof value === 'boolean' ? undefined : 'is not true or false'
     case 'text':
-      return typeof value === 'string' ? undefined : 'is no string'
+      return typeof value === 'string' ? undefined : 'is not a string'
     case 'number':
-      return typeof value === 'number' ? undefined : 'is no number'
+      return typeof value === 'number' ? undefined : 'is not a number'
     case 'positive number':
-      return typeof value === 'number' && value > 0 ? undefined : 'is no number above 0'
+      return typeof value === 'number' && value > 0 ? undefined : 'is not a number above 0'
     case 'count':
-      return Number.isInteger(value) && (value as number) >= 0 ? undefined : 'is no integer from 0'
+      return Number.isInteger(value) && (value as number) >= 0 ? undefined : 'is not an integer of 0 or more'
     case 'list':
-      return Array.isArray(value) ? undefined : 'is no array'
+      return Array.isArray(value) ? undefined : 'is not an array'
     case 'names':
       return Array.isArray(value) && value.every(isName) && new Set(value).size === value.length
         ? undefined
-        : 'is no array of different strings'
+        : 'is not an array of different strings'
     case 'names by name':
-      if (typeof value !== 'object' || value === null || Array.isArray(value)) return 'is no object'
+      if (typeof value !== 'object' || value === null || Array.isArray(value)) return 'is not an object'
       return Object.values(value).every(names => problemWith(names, 'names') === undefined)
         ? undefined
-        : 'has a value that is no array of strings'
+        : 'has a value that is not an array of strings'
     case 'types': {
       const types = Array.isArray(value) ? value : [value]
       const unknown = types.find(type => !TYPES.has(type))
-      if (unknown !== undefined) return `has ${JSON.stringify(unknown).slice(0, 50)}, which is none of ${[...TYPES].join(', ')}`
-      return types.length > 0 && new Set(types).size === types.length ? undefined : 'is no list of different types'
+      if (unknown !== undefined) return `has ${JSON.stringify(unknown).slice(0, 50)}, which is not one of ${[...TYPES].join(', ')}`
+      return types.length > 0 && new Set(types).size === types.length ? undefined : 'is not a list of different types'
     }
   }
 }

@@ -107,13 +107,13 @@ function dependencyReasons(comparison: Comparison, facts: ValueConstraints, read
   for (const [name, needed] of reader.dependentRequired) {
     const before = new Set([...facts.required, ...facts.schemas.flatMap(({ dependentRequired }) => dependentRequired.get(name) ?? [])])
     if (!needed.every(each => each === name || before.has(each)) && !isAbsent(name))
-      reasons.push(`${reader.place}: the property "${name}" needs more properties beside it.`)
+      reasons.push(`${reader.place}: the property "${name}" now requires more properties to be present.`)
   }
   for (const [name, inner] of reader.dependentSchemas) {
     const before = facts.schemas.flatMap(({ dependentSchemas }) => dependentSchemas.get(name)?.() ?? [])
     const withName = [...facts.schemas, ...before, comparison.withProperty(name)]
     if (!isAbsent(name) && comparison.reasons(withName, inner()).length > 0)
-      reasons.push(`${reader.place}: beside the property "${name}", more is expected now.`)
+      reasons.push(`${reader.place}: objects with the property "${name}" must now meet more conditions.`)
   }
   return reasons
 }

@@ -23,7 +23,7 @@ export function compactJson(text: string): string {
   try {
     JSON.parse(text)
   } catch (error) {
-    throw new InvalidSchemaError(`the text is no JSON: ${(error as Error).message}`, { cause: error })
+    throw new InvalidSchemaError(`the text is not JSON: ${(error as Error).message}`, { cause: error })
   }
   return compact.replace(/"[^"\\]*(?:\\[\s\S][^"\\]*)+"/g, token => JSON.stringify(JSON.parse(token)))
 }

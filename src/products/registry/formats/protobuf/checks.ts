@@ -37,7 +37,7 @@ function checkMessage(message: DescriptorProto, scope: string, isProto3: boolean
   let next = 0
   for (const [index, field] of fields.entries()) {
     const place = `${name}.${field.name}`
-    if (field.number < 1 || field.number > MAX_FIELD_NUMBER) throw new InvalidSchemaError(`${place}: ${field.number} is no field number`)
+    if (field.number < 1 || field.number > MAX_FIELD_NUMBER) throw new InvalidSchemaError(`${place}: ${field.number} is not a field number`)
     if (fields[index - 1]?.number === field.number)
       throw new InvalidSchemaError(`${place}: the field "${fields[index - 1]!.name}" has the number ${field.number} too`)
     while (next < ranges.length && ranges[next]!.end <= field.number) next++
@@ -46,23 +46,23 @@ function checkMessage(message: DescriptorProto, scope: string, isProto3: boolean
       throw new InvalidSchemaError(`${place}: the number ${field.number} is ${range.use}`)
     if (reservedNames.has(field.name)) throw new InvalidSchemaError(`${place}: the name is reserved`)
     if ((oneofIndex(field) ?? 0) < 0 || (oneofIndex(field) ?? 0) >= Math.max(message.oneofDecl.length, 1))
-      throw new InvalidSchemaError(`${place}: the oneof is not there`)
+      throw new InvalidSchemaError(`${place}: the oneof does not exist`)
     if (field.label === Label.REPEATED && field.defaultValue !== '')
-      throw new InvalidSchemaError(`${place}: a repeated field has no default value`)
+      throw new InvalidSchemaError(`${place}: a repeated field cannot have a default value`)
     if (isProto3 && (field.label === Label.REQUIRED || field.type === Type.GROUP))
       throw new InvalidSchemaError(`${place}: proto3 has neither required fields nor groups`)
   }
   // Older versions of Confluent's serializer write maps in this form.
   if (message.options?.mapEntry && fields.map(({ number }) => number).join() !== '1,2')
-    throw new InvalidSchemaError(`${name}: an entry of a map has a key with number 1 and a value with number 2`)
+    throw new InvalidSchemaError(`${name}: a map entry must have a key with number 1 and a value with number 2`)
   for (const nested of message.nestedType) checkMessage(nested, name, isProto3)
   for (const type of message.enumType) checkEnum(type, name, isProto3)
 }
 
 function checkEnum(type: EnumDescriptorProto, scope: string, isProto3: boolean): void {
   const name = join(scope, type.name)
-  if (type.value.length === 0) throw new InvalidSchemaError(`${name}: an enum has at least one value`)
-  if (isProto3 && type.value[0]!.number !== 0) throw new InvalidSchemaError(`${name}: the first value of an enum is 0 in proto3`)
+  if (type.value.length === 0) throw new InvalidSchemaError(`${name}: an enum must have at least one value`)
+  if (isProto3 && type.value[0]!.number !== 0) throw new InvalidSchemaError(`${name}: the first value of an enum must be 0 in proto3`)
   const names = new Map<number, string>()
   const reservedNames = new Set(type.reservedName)
   const ranges = [...type.reservedRange].sort((a, b) => a.start - b.start)

@@ -88,7 +88,7 @@ function nameTypes(file: FileDescriptorProto, symbols: Symbols): void {
     // The values of an enum stand beside it.
     const isValue =
       field.type === Type.ENUM && symbols.kindOf(join(type.slice(0, Math.max(type.lastIndexOf('.'), 0)), field.defaultValue)) === 'other'
-    if (field.defaultValue !== '' && !isValue) throw new InvalidSchemaError(`${place}: "${field.defaultValue}" is no value of "${type}"`)
+    if (field.defaultValue !== '' && !isValue) throw new InvalidSchemaError(`${place}: "${field.defaultValue}" is not a value of "${type}"`)
   }
   const nameMessage = (message: DescriptorProto, scope: string): void => {
     const inside = join(scope, message.name)

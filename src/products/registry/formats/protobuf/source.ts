@@ -208,7 +208,7 @@ class SourceReader {
     if (start.kind !== 'name' && start.text !== '.') tokens.fail('expected a field')
     const type = this.#readPath()
     if (type === 'map' && tokens.next.text === '<') {
-      if (label !== undefined || oneofIndex !== undefined) tokens.fail('a map has no label and is not in a oneof', start)
+      if (label !== undefined || oneofIndex !== undefined) tokens.fail('a map cannot have a label or be in a oneof', start)
       this.#readMap(scope)
       return
     }
@@ -222,7 +222,7 @@ class SourceReader {
     field.number = this.#readInteger(1, MAX_FIELD_NUMBER)
     if (type === 'group') {
       if (this.#syntax !== 'proto2') tokens.fail('only proto2 has groups', start)
-      if (!/^[A-Z]/.test(name)) tokens.fail('the name of a group starts with a capital letter', start)
+      if (!/^[A-Z]/.test(name)) tokens.fail('the name of a group must start with a capital letter', start)
       field.name = name.toLowerCase()
       field.type = Type.GROUP
       field.typeName = name
@@ -245,7 +245,7 @@ class SourceReader {
     const keyToken = tokens.next
     const keyType = tokens.takeName()
     if (!SCALARS.has(keyType) || /^(float|double|bytes)$/.test(keyType))
-      tokens.fail('a key of a map is a string, a bool or an integer', keyToken)
+      tokens.fail('a map key must be a string, a bool or an integer', keyToken)
     tokens.expect(',')
     const valueType = this.#readPath()
     tokens.expect('>')

@@ -85,7 +85,7 @@ export class Symbols {
   }
 
   #add(scope: string, name: string, kind: SymbolKind): void {
-    if (!/^[A-Za-z_]\w*$/.test(name)) throw new InvalidSchemaError(`"${name.slice(0, 100)}" in "${scope}" is no name`)
+    if (!/^[A-Za-z_]\w*$/.test(name)) throw new InvalidSchemaError(`"${name.slice(0, 100)}" in "${scope}" is not a valid name`)
     const fullName = join(scope, name)
     if (this.#kinds.has(fullName)) throw new InvalidSchemaError(`"${fullName}" is defined twice`)
     this.#kinds.set(fullName, kind)

@@ -21,7 +21,7 @@ const DISPATCHER_KEYS = [1, 2].map(version => Symbol.for(`undici.globalDispatche
 export function ofNetwork(): StandIns {
   // Simulated sockets have methods of their own, so this gets only sockets that were opened outside.
   const write = refused('write of a real socket')
-  const udp = refused('a socket of UDP')
+  const udp = refused('a UDP socket')
   const resolver = Object.getPrototypeOf(Reflect.get(new dns.Resolver(), '_handle'))
   const queries = Object.getOwnPropertyNames(resolver).filter(name => /^query|^getHostByAddr$/.test(name))
   const listen: Simulated = (process, args, { self, original }) => {

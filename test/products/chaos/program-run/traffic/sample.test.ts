@@ -49,12 +49,12 @@ test('a whole record keeps its key and its headers, unless they are its id', () 
 test.each([
   ['', 'it has no lines'],
   ['[]', 'it has no lines'],
-  ['{"id":1}\r\n\r\n{"id":2,}', 'line 3 is no JSON'],
-  ['{"id":1}\n{"id":2\n{"id":3}', 'line 2 is no JSON'],
-  ['{"id": 1, "total": NaN}', 'line 1 is no JSON: JSON has no NaN'],
-  ['id,total\n1,2', 'line 1 is no JSON'],
+  ['{"id":1}\r\n\r\n{"id":2,}', 'line 3 is not JSON'],
+  ['{"id":1}\n{"id":2\n{"id":3}', 'line 2 is not JSON'],
+  ['{"id": 1, "total": NaN}', 'line 1 is not JSON: JSON has no NaN'],
+  ['id,total\n1,2', 'line 1 is not JSON'],
   ['{"id":1}\n17', 'line 2: expected an object'],
-  ['{"id":null}', 'line 1: the field id is null: an id must be a number or a text'],
+  ['{"id":null}', 'line 1: the field id is null: an id must be a number or a string'],
   ['{"paid":true,"orderId":1}', 'there is no field id for the id. Did you mean --id orderId?'],
   ['{"order":{"id":1}}', 'Did you mean --id order.id?'],
   ['{"a":1,"b":2}', '--id names one of: a, b'],
@@ -89,7 +89,7 @@ test.each([
 test.each([
   [AVRO, 'line 2 of the sample does not fit it: value.note must be null or string'],
   [PROTOBUF, 'line 2 of the sample does not fit it'],
-  ['message {', 'it is no Protobuf schema'],
+  ['message {', 'it is not a self-contained Protobuf schema'],
 ])('a schema that cannot write the sample is refused', (schema, message) => {
   expect(() => inputSchema(schema, parseSample('{"id":1,"note":"a"}\n{"id":2,"note":5}', ['id']))).toThrow(message)
 })

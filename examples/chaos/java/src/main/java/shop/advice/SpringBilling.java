@@ -31,7 +31,7 @@ public class SpringBilling {
         kafka.send("invoices", order.key(), Shop.invoiceFor(order.value())).join();
     }
 
-    // Advice: Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten
+    // Advice: Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten attempts
     @Bean
     static DefaultErrorHandler errorHandler() {
         return new DefaultErrorHandler(new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS));

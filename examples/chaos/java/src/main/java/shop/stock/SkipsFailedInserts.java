@@ -37,11 +37,11 @@ public class SkipsFailedInserts {
     void move(String order) {
         var move = new StockMove();
         move.orderId = Long.parseLong(order.replaceAll("\\D", ""));
-        // Advice: let the exception leave the listener.
+        // Advice: let the exception propagate from the listener.
         database.inTransaction(session -> session.merge(move));
     }
 
-    // Advice: Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten
+    // Advice: Give DefaultErrorHandler a FixedBackOff with UNLIMITED_ATTEMPTS, or it skips a record after ten attempts
     @Bean
     static DefaultErrorHandler errorHandler() {
         var forEver = new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS);
