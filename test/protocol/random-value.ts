@@ -48,7 +48,9 @@ export function subjects(): Subject[] {
   add('headers', 'RequestHeader', `${messages}.RequestHeaderData`, RequestHeaderSchema)
   add('headers', 'ResponseHeader', `${messages}.ResponseHeaderData`, ResponseHeaderSchema)
   const data = { ...controlRecords, ConsumerProtocolSubscription, ConsumerProtocolAssignment, ...nodeFiles }
-  for (const [name, of] of Object.entries(data)) add('data', name, JAVA_CLASSES[name] ?? `${messages}.${name}`, of as AnySchema)
+  const rankOf = (name: string) => (DATA_ORDER.includes(name) ? DATA_ORDER.indexOf(name) : DATA_ORDER.length)
+  for (const [name, of] of Object.entries(data).sort(([a], [b]) => rankOf(a) - rankOf(b)))
+    add('data', name, JAVA_CLASSES[name] ?? `${messages}.${name}`, of as AnySchema)
   for (const { records, group, java } of COORDINATOR_RECORDS) {
     for (const record of records) {
       add(group, `${record.name} key`, `${java}.${record.name}Key`, record.key)
@@ -79,6 +81,22 @@ const COORDINATOR_RECORDS = [
   { records: TRANSACTION_RECORDS, group: 'transaction-records', java: `${COORDINATOR}.transaction.generated` },
   { records: SHARE_STATE_RECORDS, group: 'share-state-records', java: `${COORDINATOR}.share.generated` },
 ]
+/** The order in the golden file. New schemas follow these. */
+const DATA_ORDER = [
+  'ControlRecordType',
+  'EndTxnMarker',
+  'LeaderChangeMessage',
+  'SnapshotHeaderRecord',
+  'SnapshotFooterRecord',
+  'KRaftVersionRecord',
+  'VotersRecord',
+  'ConsumerProtocolSubscription',
+  'ConsumerProtocolAssignment',
+  'AbortedTxn',
+  'QuorumStateData',
+  'DefaultPrincipalData',
+]
+
 const JAVA_CLASSES: { [name: string]: string } = {
   QuorumStateData: 'org.apache.kafka.raft.generated.QuorumStateData',
   ControlRecordType: 'org.apache.kafka.common.message.ControlRecordTypeSchema',

@@ -8,7 +8,7 @@
 // `startNode` loads these when it is first called. On a busy machine that takes longer than the first test may.
 import '../../../src/env/memory/env.ts'
 import '../../../src/node/node.ts'
-import * as kafkajs from 'kafkajs'
+import kafkajs from 'kafkajs'
 import { Kafka } from '../../../src/index/kafka.ts'
 import { startNode } from '../../../src/index/start-node.ts'
 import * as adapter from '../../../src/products/kafkajs/index.ts'
