@@ -54,4 +54,6 @@ jobs:
       - run: npm ci
       - run: node examples/round-trip.mjs
       - run: npm test
+        env:
+          SERIES: whole
         if: ${{ !cancelled() }}

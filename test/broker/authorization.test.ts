@@ -55,6 +55,7 @@ import {
 import type { Authorizer } from '../../src/security/authorizer.ts'
 import { ZERO_UUID } from '../../src/util/uuid.ts'
 import { batchOf, createTopic, produce, RawClient, withNode } from '../node/test-node.ts'
+import { testSeries } from '../series.ts'
 import { ACCESS_CASES } from './access/permissions.ts'
 import { STREAMS_CASES } from './access/streams-permissions.ts'
 import { SHARE_CASES } from './share-delivery/permissions.ts'
@@ -539,7 +540,7 @@ function resourcesOf(...topics: readonly string[]) {
 
 const named = CASES.map(each => [`${each.api.name} v${each.version} without ${each.refused.join(' and ')}`, each] as const)
 
-test.each(named)('%s', async (_, { refused, ask, expected }) => {
+testSeries(named)('%s', async (_, { refused, ask, expected }) => {
   await withNode(async ({ connect, env, node, world }) => {
     const failures: Error[] = []
     const dispatcher = new Dispatcher(node.broker, { fail: error => failures.push(error), authorizer: allBut(...refused) })

@@ -11,6 +11,7 @@ import { CreateTopics } from '../../src/protocol/api/19-create-topics.ts'
 import { DescribeConfigs } from '../../src/protocol/api/32-describe-configs.ts'
 import { encodeRequest } from '../../src/protocol/message.ts'
 import { batchOf, createTopic, produce, type Scene, withNode } from '../node/test-node.ts'
+import { testSeries } from '../series.ts'
 
 function frame(...parts: (number[] | Buffer | string)[]): Buffer {
   const body = Buffer.concat(parts.map(part => Buffer.from(part as never)))
@@ -135,7 +136,7 @@ describe('a wrong length', () => {
     ],
   ]
 
-  test.each(honest)('at any position of a %s request affects no other client', async (_, whole) => {
+  testSeries(honest)('at any position of a %s request affects no other client', async (_, whole) => {
     await withNode(async scene => {
       await withBystander(scene, async () => {
         const clock = scene.world.env('client').clock
@@ -155,7 +156,7 @@ describe('a wrong length', () => {
   })
 })
 
-test.each(Array.from({ length: 120 }, (_, key) => key))(
+testSeries(Array.from({ length: 120 }, (_, key) => key))(
   'API key %i in an unknown version gets an answer or a closed connection',
   async key => {
     await withNode(async scene => {

@@ -7,6 +7,7 @@ import { encodeBatch } from '../../src/protocol/records.ts'
 import type { LocalReplica } from '../../src/replication/local-replica.ts'
 import { CLIENT_PORT, hostOf, type TestCluster } from '../node/cluster/test-cluster.ts'
 import { RawClient, records } from '../node/test-node.ts'
+import { testSeries } from '../series.ts'
 import { numbered, onTwoBrokers, send } from './numbered-batches.ts'
 
 const REFUSED = [NOT_LEADER_OR_FOLLOWER, -1]
@@ -16,7 +17,7 @@ describe('the notes of a connection', () => {
   const at = (sequence: number, { index = 0, epoch = 0 } = {}) => ({ topic: 't', index, b: numbered(sequence, epoch) })
   const refusal = (...place: Parameters<typeof at>) => ({ ...at(...place), errorCode: NOT_LEADER_OR_FOLLOWER })
 
-  test.each([0, 5, 9, 10, 19])('protect the batches behind a refusal, %i batches after one that never came again', count => {
+  testSeries([0, 5, 9, 10, 19])('protect the batches behind a refusal, %i batches after one that never came again', count => {
     const session = newSession()
     noteRefusal(session, refusal(100))
     for (let i = 1; i <= count; i++) refusedBefore(session, at(100 + i))

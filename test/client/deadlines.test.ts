@@ -5,6 +5,7 @@ import type { Consumer } from '../../src/client/consumer/consumer.ts'
 import { Kafka } from '../../src/client/kafka.ts'
 import { sleep } from '../../src/env/env.ts'
 import { withNode } from '../node/test-node.ts'
+import { testSeries } from '../series.ts'
 import { BOOTSTRAP, fill, withTopic } from './engine/group/members.ts'
 
 const LIMIT_MS = 5000
@@ -142,13 +143,13 @@ describe.each([
   ['is silent', 'silent'],
   ['refuses connections', 'refusing'],
 ] as const)('if the broker %s,', (_, how) => {
-  test.each(Object.keys(CALLS))('%s fails in time', async name => {
+  testSeries(Object.keys(CALLS))('%s fails in time', async name => {
     const { tookMs, ...seen } = await measure(CALLS[name]!, how)
     expect(seen).toEqual({ outcome: 'rejected', wasUnheld: false })
     expect(tookMs).toBeLessThanOrEqual(LIMIT_MS + LATE_MS)
   })
 
-  test.each(Object.keys(CLOSES))('%s closes in time', async name => {
+  testSeries(Object.keys(CLOSES))('%s closes in time', async name => {
     const { tookMs, ...seen } = await measure(CLOSES[name]!, how)
     expect(seen).toEqual({ outcome: 'resolved', wasUnheld: false })
     expect(Math.floor(tookMs)).toBeLessThanOrEqual(LIMIT_MS)

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Env, Kv, KvOperation } from '../../src/env/env.ts'
 import { SimWorld } from '../../src/env/virtual/world.ts'
+import { series } from '../series.ts'
 
 const SEEDS = Array.from({ length: 80 }, (_, i) => i + 1)
 const PATH = '/data/store'
@@ -55,14 +56,14 @@ describe('a store', () => {
   })
 
   test('keeps every settled batch when only the process dies', async () => {
-    for (const seed of SEEDS) {
+    for (const seed of series(SEEDS)) {
       const { found, all } = await batchUntilCrash(seed, false)
       expect([...all].filter(i => !found.has(i))).toEqual([])
     }
   })
 
   test.each(['ENOSPC', 'EDQUOT', 'EIO'] as const)('keeps what it accepts after a failed write (%s)', async code => {
-    for (const seed of SEEDS) {
+    for (const seed of series(SEEDS)) {
       const world = new SimWorld(seed)
       const random = world.stream('test')
       const accepted = new Set<number>()
@@ -94,7 +95,7 @@ describe('a store', () => {
   })
 
   test('serves reads on a full disk, refuses writes, and accepts them again when there is space', async () => {
-    for (const seed of SEEDS) {
+    for (const seed of series(SEEDS)) {
       const world = new SimWorld(seed)
       await world.run(async () => {
         const kv = await world.env('alpha').kv.open(PATH)

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { certify, makeAuthority } from '../../src/env/real/tls/authority.ts'
 import { Kafka, type KafkaSettings, type Logger, startNode } from '../../src/index.ts'
+import { slowTest } from '../series.ts'
 
 const storePath = (name: string) => join(import.meta.dirname, '../security/certificates/stores', name)
 const validity = () => ({ now: Date.now(), days: 1 })
@@ -96,7 +97,7 @@ describe('a node with certificates from files', () => {
   const authority = makeAuthority({ name: 'test', ...validity() })
   const certificate = () => certify(authority, { name: 'node', names: ['127.0.0.1'], ...validity() })
 
-  test('refuses clients without a certificate, and uses a new certificate without dropping connections', async () => {
+  slowTest('refuses clients without a certificate, and uses a new certificate without dropping connections', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'ottla-tls-'))
     const [store, trusted] = [join(directory, 'node.pem'), join(directory, 'ca.pem')]
     const replace = async ({ key, cert }: { key: string; cert: string }) => {

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { certify, makeAuthority } from '../../src/env/real/tls/authority.ts'
 import { Kafka, type KafkaSettings, type Logger, type StartNodeOptions, startNode } from '../../src/index.ts'
 import { startCluster } from '../../src/products/testing/cluster.ts'
+import { slowTest } from '../series.ts'
 
 const sasl = (mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512', password = 'secret') => ({ mechanism, username: 'alice', password })
 
@@ -22,7 +23,7 @@ test('the nodes of an embedded cluster let in only its users, if it has some', a
   await expect(topicsOf({ bootstrapServers, sasl: sasl('plain', 'guessed') })).rejects.toThrow('refused the login')
 })
 
-test('an embedded cluster takes TLS and users as options, and a later one in its directory has the same certificate', async () => {
+slowTest('an embedded cluster takes TLS and users as options, and a later one in its directory has the same certificate', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'ottla-cluster-tls-'))
   try {
     const options = { nodes: 2, directory, tls: true, users: { alice: 'secret' } }

@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Disk, type DiskFile, sleep } from '../../src/env/env.ts'
 import { setBaseOffset } from '../../src/protocol/batch.ts'
+import { testSeries } from '../series.ts'
 import { batchOf, bound, FOLDER, Lab, values } from './lab.ts'
 
 interface Calls {
@@ -241,7 +242,7 @@ describe('a failing disk', () => {
     },
   )
 
-  test.each([1, 2, 3, 4, 5, 6])(
+  testSeries([1, 2, 3, 4, 5, 6])(
     'a file is not closed while it is truncated on a full disk, however many others are open (seed %i)',
     async seed => {
       const lab = new Lab(seed, { maxIdleFiles: 0, hotTailBytes: 0 })

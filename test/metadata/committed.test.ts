@@ -7,6 +7,7 @@ import { expect, test } from 'vitest'
 import { SeededRandom } from '../../src/env/virtual/random.ts'
 import { copyImage, partitionOf } from '../../src/metadata/image/image.ts'
 import type { PartitionState } from '../../src/metadata/image/records.ts'
+import { testSeries } from '../series.ts'
 import { Conversation } from './conversation.ts'
 import { checkImage, checkProgress } from './invariants.ts'
 
@@ -145,7 +146,7 @@ class Model {
 
 const seen = new Set<string>()
 
-test.each(Array.from({ length: 40 }, (_, seed) => seed))(
+testSeries(Array.from({ length: 40 }, (_, seed) => seed))(
   'seed %i: a leader elected from ISR or ELR has every acknowledged record',
   seed => {
     const model = new Model(seed)

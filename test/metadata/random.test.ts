@@ -7,6 +7,7 @@ import { applyRecord, copyImage, emptyImage, type ImageChange, type MetadataImag
 import { decodeRecord, encodeRecord } from '../../src/metadata/image/records.ts'
 import { decodeSnapshot, differences, encodeSnapshot } from '../../src/metadata/image/snapshot.ts'
 import { assert } from '../../src/util/assert.ts'
+import { testSeries } from '../series.ts'
 import { Conversation } from './conversation.ts'
 import { checkImage, checkProgress } from './invariants.ts'
 
@@ -99,7 +100,7 @@ function note(image: MetadataImage): void {
   }
 }
 
-test.each(Array.from({ length: 15 }, (_, seed) => seed))(
+testSeries(Array.from({ length: 15 }, (_, seed) => seed))(
   'seed %i: the rules hold after every request, and all ways give the same image',
   seed => {
     const random = new SeededRandom(seed, 'requests')

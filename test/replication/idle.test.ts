@@ -4,9 +4,10 @@ import { expect, test } from 'vitest'
 import { sleep } from '../../src/env/env.ts'
 import { NONE } from '../../src/protocol/errors.ts'
 import type { Follower } from '../../src/replication/leader/leader.ts'
+import { seriesLength } from '../series.ts'
 import { ReplicationLab } from './lab.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? 12)
+const SEEDS = Number(process.env['SEEDS'] ?? seriesLength(12))
 const FIRST_SEED = Number(process.env['SEED'] ?? 1)
 const PARTITIONS = 6
 const ROUNDS = 25

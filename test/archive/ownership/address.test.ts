@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { newestWriterEpoch } from '../../../src/archive/format/writer-epochs.ts'
 import { HEALTHY_STORE } from '../../../src/env/virtual/objects.ts'
 import { TIERED, type TieredCluster, withTiering } from '../../broker/tiering/tiered-cluster.ts'
+import { series, testSeries } from '../../series.ts'
 import { type ArchivedCluster, numbers, ONE_NODE, withArchive } from '../archived-cluster.ts'
 
 const OTHER = 's3://bucket/mistyped'
@@ -22,10 +23,12 @@ async function leavesDisks(tiered: TieredCluster, topic: string): Promise<boolea
   return tiered.cluster.nodes.some(({ nodeId }) => (tiered.log(nodeId, topic)?.localStartOffset ?? 0) > 0)
 }
 
-describe.each([
-  ['one node', ONE_NODE],
-  ['three nodes', THREE],
-])('%s', (_, options) => {
+describe.each(
+  series([
+    ['one node', ONE_NODE],
+    ['three nodes', THREE],
+  ]),
+)('%s', (_, options) => {
   test('at an empty address no record leaves a disk, and back at the right one all are there', () =>
     withTiering(async tiered => {
       const { archived } = tiered
@@ -174,7 +177,7 @@ test('an idle cluster writes nothing and lists nothing in its intervals', () =>
     { properties: { 'archive.interval.ms': '10000' } },
   ))
 
-test.each([1, 2, 3, 4])('a node that was down during a hand-over learns of it, also if it becomes the writer first (seed %i)', seed =>
+testSeries([1, 2, 3, 4])('a node that was down during a hand-over learns of it, also if it becomes the writer first (seed %i)', seed =>
   withArchive(
     async archived => {
       const { cluster } = archived

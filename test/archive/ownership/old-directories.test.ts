@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { newestWriterEpoch } from '../../../src/archive/format/writer-epochs.ts'
 import { hasWitness } from '../../../src/archive/ownership/witness.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
+import { testSeries } from '../../series.ts'
 import { type ArchivedCluster, numbers, withArchive } from '../archived-cluster.ts'
 
 const BROKERS = [1, 2, 3]
@@ -81,7 +82,7 @@ test.each([
   }),
 )
 
-test.each(['at one time', 'with the writer first', 'while the writer ran alone'])(
+testSeries(['at one time', 'with the writer first', 'while the writer ran alone'])(
   'a cluster takes nothing if all its directories are old copies that were made %s',
   when =>
     withBrokers(async archived => {

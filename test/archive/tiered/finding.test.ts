@@ -5,6 +5,7 @@ import { descriptionName } from '../../../src/archive/format/names.ts'
 import { findSegments } from '../../../src/archive/tiered/search.ts'
 import { TIERED, withTiering } from '../../broker/tiering/tiered-cluster.ts'
 import { hostOf } from '../../node/cluster/test-cluster.ts'
+import { testSeries } from '../../series.ts'
 import { type ArchivedCluster, numbers } from '../archived-cluster.ts'
 
 const SHORT = { properties: { 'archive.retention.ms': '4000' } }
@@ -12,7 +13,7 @@ const MANIFESTS = ['notes/', 'copies/notes/']
 
 const segmentNames = async (archived: ArchivedCluster) => (await archived.names('segments/')).filter(name => name.endsWith('.log'))
 
-test.each<[string, (archived: ArchivedCluster) => Promise<unknown>]>([
+testSeries<[string, (archived: ArchivedCluster) => Promise<unknown>]>([
   ['', async () => {}],
   [
     ', with descriptions of release 0.3.0',
@@ -122,7 +123,7 @@ test('while a log lacks a segment, the status names its offsets and the clean-up
     expect([await tiered.read(60), await archived.problems()]).toEqual([numbers(60), []])
   }, SHORT))
 
-test.each([
+testSeries([
   ['after a hand-over to a copy, whose clean-up has deleted its segments', 'original'],
   ['when it gets the archive back after that', 'handed back'],
   ['at the copy of the archive with which a copy of it has run', 'staging'],

@@ -35,6 +35,7 @@ import { uuidToBytes } from '../../../src/util/uuid.ts'
 import { topologyOf } from '../../coordinators/group/streams/topology-of.ts'
 import { CLIENT_PORT, hostOf, withCluster } from '../../node/cluster/test-cluster.ts'
 import { batchOf, createTopic, produce, RawClient, records, withNode } from '../../node/test-node.ts'
+import { testSeries } from '../../series.ts'
 
 const BOTH = ['open', 'secret'] as const
 const NEW = ['open-new', 'secret-new']
@@ -245,14 +246,14 @@ async function statesAround(
   return states
 }
 
-test.each(ROWS.map(each => [each.title, each] as const))('%s changes a resource only if it is allowed to', async (_, request) => {
+testSeries(ROWS.map(each => [each.title, each] as const))('%s changes a resource only if it is allowed to', async (_, request) => {
   const allowed = await statesAround(request, deniedState, { isDenied: false })
   expect(allowed[1]).not.toEqual(allowed[0])
   const denied = await statesAround(request, deniedState, { isDenied: true })
   expect(denied[1]).toEqual(denied[0])
 })
 
-test.each(WHOLLY_REFUSED.map(each => [each.title, each] as const))('a refused %s begins no transaction', async (_, request) => {
+testSeries(WHOLLY_REFUSED.map(each => [each.title, each] as const))('a refused %s begins no transaction', async (_, request) => {
   const [before, after] = await statesAround(request, ({ replicas }) => replicas.all().map(({ log }) => log.logEndOffset), {
     isDenied: true,
   })

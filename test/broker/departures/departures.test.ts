@@ -9,6 +9,7 @@ import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { REPLICA_NOT_AVAILABLE } from '../../../src/protocol/errors.ts'
 import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from '../../node/cluster/test-cluster.ts'
 import { batchOf, RawClient } from '../../node/test-node.ts'
+import { testSeries } from '../../series.ts'
 
 const RETRY_BACKOFF_MS = 100
 
@@ -126,7 +127,7 @@ describe('when the leader is killed', () => {
     )
   }
 
-  test.each([1, 2, 3, 4, 5])('Metadata requested at once names the next leader, which accepts records at once (%i)', async seed => {
+  testSeries([1, 2, 3, 4, 5])('Metadata requested at once names the next leader, which accepts records at once (%i)', async seed => {
     await withTopic(seed, async (cluster, leader) => {
       const others = cluster.voters.filter(id => id !== leader)
       const clients = new Map<number, RawClient>()
@@ -158,7 +159,7 @@ describe('when the leader is killed', () => {
     })
   })
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])('a producer continues without waiting for a backoff (%i)', async seed => {
+  testSeries([1, 2, 3, 4, 5, 6, 7, 8])('a producer continues without waiting for a backoff (%i)', async seed => {
     await withTopic(seed, async (cluster, leader) => {
       const producer = cluster.kafka.producer()
       for (let i = 0; i < 20; i++) await producer.send({ topic: 't', value: String(i) })

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { testSeries } from '../../series.ts'
 import { BUDGET_BYTES, inLab, VALUE } from './lab.ts'
 
 const WAITS = { 'disk.budget': String(BUDGET_BYTES) }
@@ -190,7 +191,7 @@ test('a budget that is too small is refused with the smallest one that works', (
     await start('16MB')
   }))
 
-test.each(['goes on', 'stops', 'loses power'])('a new budget has a large open segment compacted; the node then %s', next =>
+testSeries(['goes on', 'stops', 'loses power'])('a new budget has a large open segment compacted; the node then %s', next =>
   inLab([{}], async lab => {
     await lab.createTopic('table', { configs: { 'cleanup.policy': 'compact' } })
     for (let round = 0; round < 20; round++) await lab.write('table', 10)

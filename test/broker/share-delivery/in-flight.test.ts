@@ -17,6 +17,7 @@ import {
 } from '../../../src/broker/share-delivery/in-flight.ts'
 import { SeededRandom } from '../../../src/env/virtual/random.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
+import { testSeries } from '../../series.ts'
 
 const LIMITS = { maxInFlight: 100, maxDeliveries: 5, hasDeadLetters: false }
 
@@ -168,7 +169,7 @@ test('long ranges end where a batch ends', () => {
 })
 
 describe('random members', () => {
-  test.each(Array.from({ length: 100 }, (_, seed) => seed))('never share a record, and a new leader goes on (seed %i)', seed => {
+  testSeries(Array.from({ length: 100 }, (_, seed) => seed))('never share a record, and a new leader goes on (seed %i)', seed => {
     const random = new SeededRandom(seed, 'members')
     const size = 200
     const last = new Map<number, string>()

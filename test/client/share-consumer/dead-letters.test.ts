@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import type { Kafka } from '../../../src/client/kafka.ts'
 import { THIS_RELEASE } from '../../../src/metadata/image/release.ts'
+import { testSeries } from '../../series.ts'
 import { DEAD_LETTERS, type Jobs, textOf, withDeadLetters, withJobs } from './jobs.ts'
 
 const numbers = (count: number) => Array.from({ length: count }, (_, i) => String(i))
@@ -29,7 +30,7 @@ const failing: Parameters<Jobs['member']>[0] = {
 }
 
 const RECORDS = 200
-test.each([1, 2, 3])('every record that fails gets there while nodes are killed in turn (seed %i)', seed =>
+testSeries([1, 2, 3])('every record that fails gets there while nodes are killed in turn (seed %i)', seed =>
   withJobs(
     async ({ add, member, cluster, sleep, lag }) => {
       await withDeadLetters(cluster.kafka)

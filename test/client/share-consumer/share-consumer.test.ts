@@ -1,5 +1,6 @@
 // Members of a share group that use `kafka.shareConsumer()`.
 import { describe, expect, test } from 'vitest'
+import { testSeries } from '../../series.ts'
 import { textOf, withJobs } from './jobs.ts'
 
 const numbers = (count: number) => Array.from({ length: count }, (_, i) => String(i))
@@ -270,7 +271,7 @@ test('a cluster without share groups refuses the run', () =>
     await expect(member({ each: () => undefined }).done).rejects.toMatchObject({ codeName: 'UNSUPPORTED_VERSION' })
   }))
 
-test.each([1, 2, 3])('no record is lost while nodes are killed in turn (seed %i)', seed =>
+testSeries([1, 2, 3])('no record is lost while nodes are killed in turn (seed %i)', seed =>
   withJobs(
     async ({ add, member, cluster, sleep }) => {
       const done = new Set<string>()

@@ -8,6 +8,7 @@ import { sleep } from '../../../src/env/env.ts'
 import { SimWorld } from '../../../src/env/virtual/world.ts'
 import * as errors from '../../../src/protocol/errors.ts'
 import { decodeBatch } from '../../../src/protocol/records.ts'
+import { testSeries } from '../../series.ts'
 import { FakeCluster, type FakePartition } from '../fake-cluster.ts'
 
 interface Scene {
@@ -188,7 +189,7 @@ describe('failures', () => {
     })
   })
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  testSeries([1, 2, 3, 4, 5, 6, 7, 8])(
     'nodes crash and give wrong answers: no record is lost, duplicated or reordered (seed %i)',
     async seed => {
       await scene({ seed, nodes: 3 }, async ({ world, cluster, kafka }) => {

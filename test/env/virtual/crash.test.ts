@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { DiskFile, Env } from '../../../src/env/env.ts'
 import { SeededRandom } from '../../../src/env/virtual/random.ts'
 import { SimWorld } from '../../../src/env/virtual/world.ts'
+import { testSeries } from '../../series.ts'
 
 const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1)
 
@@ -57,7 +58,7 @@ async function appendUntilCrash(seed: number, power: boolean) {
 }
 
 describe('a power cut', () => {
-  test.each(SEEDS)('keeps what was flushed, seed %i', async seed => {
+  testSeries(SEEDS)('keeps what was flushed, seed %i', async seed => {
     const { bytes, flushed } = await appendUntilCrash(seed, true)
     expect(bytes.subarray(0, flushed).equals(pattern(0, flushed))).toBe(true)
   })
@@ -132,7 +133,7 @@ describe('a power cut', () => {
 })
 
 describe('a kill without a power cut', () => {
-  test.each(SEEDS.slice(0, 20))('keeps every finished write, seed %i', async seed => {
+  testSeries(SEEDS.slice(0, 20))('keeps every finished write, seed %i', async seed => {
     const { bytes, written } = await appendUntilCrash(seed, false)
     expect(bytes.subarray(0, written).equals(pattern(0, written))).toBe(true)
   })

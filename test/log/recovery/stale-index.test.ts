@@ -8,6 +8,7 @@ import { Catalog } from '../../../src/log/segments/catalog.ts'
 import * as batch from '../../../src/protocol/batch.ts'
 import type { DecodedRecord } from '../../../src/protocol/records.ts'
 import { crc32c } from '../../../src/util/crc32c.ts'
+import { seriesLength } from '../../series.ts'
 import { batchOf, DIRECTORY, FOLDER, Lab, type LabOptions, TOPIC_ID } from '../lab.ts'
 
 type Entries = readonly (readonly [key: Buffer, value: Buffer])[]
@@ -175,7 +176,7 @@ function variants(indexes: readonly Entries[], random: SeededRandom): { name: st
   return [...found, { name: 'empty', entries: [] }]
 }
 
-const SEEDS = Number(process.env['SEEDS'] ?? 8)
+const SEEDS = Number(process.env['SEEDS'] ?? seriesLength(8))
 const FIRST = Number(process.env['SEED'] ?? 1)
 /** A crash loses the end of a compaction, which an older index still has. */
 const FORGETFUL_SEED = 196_538_548

@@ -2,6 +2,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import * as batch from '../../../src/protocol/batch.ts'
 import type { RecordInput } from '../../../src/protocol/records.ts'
+import { testSeries } from '../../series.ts'
 import { FOLDER, Lab, recordOf, recordsOf, values } from '../lab.ts'
 
 interface Stored {
@@ -46,7 +47,7 @@ describe.each([
     }),
   )
 
-  test.each([1, 200, 3000, 1 << 20])(
+  testSeries([1, 200, 3000, 1 << 20])(
     'at any offset returns whole batches from the one with that offset on, within %i bytes',
     async maxBytes => {
       await lab.run(async () => {

@@ -1,6 +1,7 @@
 // Time limits between nodes on a machine that is too busy to run them in time.
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
+import { testSeries } from '../../series.ts'
 import { hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
 const MINUTE_MS = 60_000
@@ -57,7 +58,7 @@ const idOf = (cluster: TestCluster, victim: (typeof victims)[number]) =>
   victim === 'the controller' ? cluster.controllerId! : (cluster.controllerId! % 3) + 1
 
 describe('while nodes wait for the processor again and again', () => {
-  test.each([
+  testSeries([
     [1, [1, 2, 3]],
     [3, [1]],
     [4, [2]],

@@ -8,6 +8,7 @@ import { OffsetFetch } from '../../../src/protocol/api/09-offset-fetch.ts'
 import { DeleteRecords } from '../../../src/protocol/api/21-delete-records.ts'
 import { OffsetForLeaderEpoch } from '../../../src/protocol/api/23-offset-for-leader-epoch.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
+import { series } from '../../series.ts'
 import { fetchFrom, RawClient } from '../test-node.ts'
 import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
@@ -125,7 +126,7 @@ test('a coordinator that is cut off names no committed offsets, though its lease
     { properties: { 'offsets.topic.num.partitions': '1' } },
   ))
 
-describe.each([0, 130, 260, 390])('a controller is cut off after %d ms', afterMs => {
+describe.each(series([0, 130, 260, 390]))('a controller is cut off after %d ms', afterMs => {
   test.each(['its own broker', 'a broker on its side', 'its own broker, as it resigns'])('the lease of %s ends in time', who =>
     withCluster(async cluster => {
       const { nodeId: controllerId, quorum } = cluster.node(cluster.controllerId!)

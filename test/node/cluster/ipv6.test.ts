@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { startCluster } from '../../../src/index/testing.ts'
 import { Kafka, startNode } from '../../../src/index.ts'
 import { freePorts } from '../../free-ports.ts'
+import { slowTest } from '../../series.ts'
 
 const logger = { log: () => undefined }
 const hasIPv6 = Object.values(networkInterfaces()).some(addresses => addresses?.some(({ address }) => address === '::1'))
@@ -33,7 +34,7 @@ describe.runIf(hasIPv6)(`over IPv6${hasIPv6 ? '' : ' (skipped: this machine has 
     expect(await roundTrip(bootstrapServers)).toBe('hello')
   })
 
-  test('voters find each other by addresses in brackets', async () => {
+  slowTest('voters find each other by addresses in brackets', async () => {
     const ports = await freePorts(3, '::1')
     const voters = ports.map((port, i) => `${i + 1}@[::1]:${port}`).join()
     const nodes = await Promise.all(

@@ -1,6 +1,7 @@
 // Nodes of a cluster start, stop and crash, in any order and at any moment.
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
+import { testSeries } from '../../series.ts'
 import { hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
 async function topic(cluster: TestCluster, name: string): Promise<void> {
@@ -40,7 +41,7 @@ describe('a node that is closed', () => {
     })
   })
 
-  test.each([1, 2, 3])('stops soon when all others stop too, and all start again (seed %i)', async seed => {
+  testSeries([1, 2, 3])('stops soon when all others stop too, and all start again (seed %i)', async seed => {
     await withCluster(
       async cluster => {
         await topic(cluster, 't')
@@ -68,7 +69,7 @@ describe('a node that is closed', () => {
 })
 
 describe('a cluster', () => {
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])('is formed once, even if nodes crash meanwhile (seed %i)', async seed => {
+  testSeries([1, 2, 3, 4, 5, 6, 7, 8])('is formed once, even if nodes crash meanwhile (seed %i)', async seed => {
     await withCluster(
       async cluster => {
         const random = cluster.world.stream('deaths')
@@ -90,7 +91,7 @@ describe('a cluster', () => {
     )
   })
 
-  test.each([1, 2, 3, 4])('has every acknowledged record after a power cut of all nodes (seed %i)', async seed => {
+  testSeries([1, 2, 3, 4])('has every acknowledged record after a power cut of all nodes (seed %i)', async seed => {
     await withCluster(
       async cluster => {
         await topic(cluster, 't')

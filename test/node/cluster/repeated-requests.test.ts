@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import type { ControllerOperations, OperationResult } from '../../../src/metadata/controller/operations.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
 import { createTopics } from '../../metadata/node.ts'
+import { testSeries } from '../../series.ts'
 import { hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
 type Call = (controller: ControllerOperations, cluster: TestCluster) => Promise<OperationResult<unknown>>
@@ -87,7 +88,7 @@ async function repeated(cluster: TestCluster, ...calls: Call[]): Promise<unknown
 const errorsOf = (response: unknown) =>
   [...JSON.stringify(response).matchAll(/"errorCode":([1-9]\d*)/g)].map(([, code]) => errorName(Number(code)))
 
-test.each<{ name: string; stopsBroker?: true; before?: Call; call: Call; wrong: Call; error: string }>([
+testSeries<{ name: string; stopsBroker?: true; before?: Call; call: Call; wrong: Call; error: string }>([
   { name: 'CreateTopics', call: create('new'), wrong: create('new'), error: 'TOPIC_ALREADY_EXISTS' },
   { name: 'DeleteTopics by name', call: deleteTopics('orders'), wrong: deleteTopics('other'), error: 'UNKNOWN_TOPIC_OR_PARTITION' },
   {

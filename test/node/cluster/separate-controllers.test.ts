@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'
 import { brokerResource } from '../../../src/metadata/image/image.ts'
+import { seriesLength, testSeries } from '../../series.ts'
 import { CLIENT_PORT, hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
 type Settings = Readonly<Record<string, string>>
@@ -71,7 +72,7 @@ async function setForAll(cluster: TestCluster, name: string, value: string): Pro
 }
 
 describe('a new cluster has the defaults of as many combined nodes as it has brokers', () => {
-  test.each([
+  testSeries([
     { controllers: [9], combined: [], brokers: [1], defaults: [1, 1, 1] },
     { controllers: [7, 8, 9], combined: [], brokers: [1], defaults: [1, 1, 1] },
     { controllers: [9], combined: [], brokers: [1, 2], defaults: [2, 2, 1] },
@@ -133,7 +134,7 @@ describe('brokers that join one after the other', () => {
     }))
 
   test('leave no topic behind that is created while they join', async () => {
-    for (let seed = 1; seed <= 4; seed++)
+    for (let seed = 1; seed <= seriesLength(4); seed++)
       await withVoters({ seed }, async cluster => {
         await join(cluster, [1])
         cluster.world.network.slow(hostOf(9), hostOf(1), { delayMs: 100, jitterMs: 0 })

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
 import { isDemoted } from '../../../src/metadata/image/image.ts'
 import { askStatus } from '../../../src/products/operations/state/status.ts'
+import { testSeries } from '../../series.ts'
 import { hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
 const DEMOTES = { properties: { 'broker.demotion.enable': 'true' } }
@@ -26,7 +27,7 @@ async function writer({ kafka, world }: TestCluster): Promise<() => Promise<numb
 
 const afterController = (cluster: TestCluster, steps: number) => ((cluster.controllerId! + steps - 1) % 3) + 1
 
-test.each([
+testSeries([
   ['the next voter', 400, 5000, [1]],
   ['the last voter', 400, 5000, [2]],
   ['both other voters', 2000, 30_000, [1, 2]],

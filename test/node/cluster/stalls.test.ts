@@ -1,6 +1,7 @@
 // Whole nodes whose disks hang or whose links stall, as clients see them. Times are virtual. The rules alone: test/metadata/scenarios.
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
+import { series, slowTest, testSeries } from '../../series.ts'
 import { type ClusterOptions, hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
 const properties = { 'broker.demotion.enable': 'true', 'offsets.topic.num.partitions': '1' }
@@ -51,8 +52,8 @@ function withScene(o: Options, body: (scene: Scene) => Promise<void>): Promise<v
   )
 }
 
-describe.each(['the controller', 'another node'] as const)('if %s leads', leads => {
-  test.each([
+describe.each(series(['the controller', 'another node'] as const))('if %s leads', leads => {
+  testSeries([
     ['its disk hangs', {}, {}],
     ['its flushes hang', { type: 'flush' }, {}],
     ['one write hangs', { type: 'write', path: '.log', count: 1 }, {}],
@@ -78,7 +79,7 @@ describe.each(['the controller', 'another node'] as const)('if %s leads', leads 
   )
 })
 
-test.each([6000, 12_000])('a leader whose disk hangs is also replaced with a heartbeat interval of %d ms', intervalMs => {
+slowTest.each([6000, 12_000])('a leader whose disk hangs is also replaced with a heartbeat interval of %d ms', intervalMs => {
   const slowBeats = { 'broker.heartbeat.interval.ms': `${intervalMs}`, 'broker.session.timeout.ms': `${3 * intervalMs}` }
   return withScene({ ...SEPARATE, properties: slowBeats }, async ({ cluster, ids, write }) => {
     cluster.hangDisk(ids[0])
@@ -120,7 +121,7 @@ test.each([
   }),
 )
 
-test.each([
+testSeries([
   { when: 'it alone is cut off from all replicas', lost: [[4, 5, 6], [], []], stays: false },
   { when: 'it alone is cut off from two replicas', lost: [[4, 5], [], []], stays: false },
   { when: 'it is cut off from two replicas and a voter', lost: [[4, 5], [], []], losesVoter: true, stays: false },
@@ -193,7 +194,7 @@ test('one long flush for which no write waits moves nothing', () =>
     expect([leaderOf(), flushes.hungMs]).toEqual([ids[0], 0])
   }))
 
-test.each([0, 200, 400])('a follower whose disk hangs is dropped when its time is over, and no tick later: %d ms', ms =>
+testSeries([0, 200, 400])('a follower whose disk hangs is dropped when its time is over, and no tick later: %d ms', ms =>
   withScene({}, async ({ cluster, ids, write, pass }) => {
     await pass(5000 + ms)
     cluster.hangDisk(ids[1])
@@ -216,16 +217,17 @@ test.each([
   }),
 )
 
-test('a distant follower whose disk hangs is dropped as soon as a near one, and later from idle partitions too', () =>
+slowTest('a distant follower whose disk hangs is dropped as soon as a near one, and later from idle partitions too', () =>
   withScene({ partitions: 2 }, async ({ cluster, ids: [leader, hung], write, pass }) => {
     cluster.world.network.slow(hostOf(leader), hostOf(hung), { delayMs: 60, jitterMs: 1 })
     await pass(6000)
     cluster.hangDisk(hung)
     expect(await write()).toBeLessThan(2500)
     await cluster.until('it has left the idle partition', () => !cluster.partition('orders', 1)!.isr.includes(hung), 10_000)
-  }))
+  }),
+)
 
-test.each(['hangDisk', 'dropLargePackets'] as const)('a demoted broker stands in for a follower after %s', fault =>
+slowTest.each(['hangDisk', 'dropLargePackets'] as const)('a demoted broker stands in for a follower after %s', fault =>
   withScene({}, async ({ cluster, ids: [, slow, hung], write }) => {
     cluster.world.host(hostOf(slow)).flushDelayMs = 200
     while (cluster.partition('orders')!.isr.includes(slow)) await write()
@@ -234,7 +236,7 @@ test.each(['hangDisk', 'dropLargePackets'] as const)('a demoted broker stands in
   }),
 )
 
-test.each<[string, Options, (scene: Scene) => void]>([
+testSeries<[string, Options, (scene: Scene) => void]>([
   ['all disks hang', SEPARATE, ({ cluster, ids }) => ids.map(id => cluster.hangDisk(id))],
   ['all disks hang, those of the voters too', {}, ({ cluster, ids }) => ids.map(id => cluster.hangDisk(id))],
   ['two of three disks hang', SEPARATE, ({ cluster, ids }) => ids.slice(0, 2).map(id => cluster.hangDisk(id))],
@@ -270,7 +272,7 @@ async function pauseUnderLoad({ cluster, write, pass }: Scene, ids: readonly num
 const linesWith = ({ cluster, ids }: Scene, text: RegExp) =>
   ids.flatMap(id => cluster.world.host(hostOf(id)).lines.filter(line => text.test(line)))
 
-test.each([
+testSeries([
   ['the leader pauses for 300 ms again and again', 1, 300, 40],
   ['all nodes pause for 900 ms again and again', 3, 900, 15],
   ['all nodes are frozen for 40 s twice', 3, 40_000, 2],
@@ -282,11 +284,12 @@ test.each([
   }),
 )
 
-test('a leader is demoted if it alone misses heartbeat intervals again and again', () =>
+slowTest('a leader is demoted if it alone misses heartbeat intervals again and again', () =>
   withScene({}, async scene => {
     await pauseUnderLoad(scene, [scene.ids[0]], 700, 15)
     expect(linesWith(scene, /demoted|slow disk/)).toEqual(Array(3).fill(expect.stringContaining(`nodeId=${scene.ids[0]} reason=network`)))
-  }))
+  }),
+)
 
 test('a cluster that was frozen for two minutes during a write resumes within 5 s, and demotes nobody', () =>
   withScene({ partitions: 6 }, async scene => {

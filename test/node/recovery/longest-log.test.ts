@@ -1,6 +1,7 @@
 // The last in-sync replica returns without the end of its log, which replicas outside the in-sync set still have.
 import { expect, test } from 'vitest'
 import { batchPositions } from '../../../fuzz/damage.ts'
+import { testSeries } from '../../series.ts'
 import { hostOf } from '../cluster/test-cluster.ts'
 import { type Shop, TOPIC, withShop } from './old-copy.ts'
 
@@ -54,7 +55,7 @@ async function start(shop: Shop, ids: number[]) {
   await shop.started()
 }
 
-test.each([
+testSeries([
   [DAMAGED, BEHIND, COMPLETE],
   [DAMAGED, COMPLETE, BEHIND],
   [BEHIND, DAMAGED, COMPLETE],
@@ -69,7 +70,7 @@ test.each([
   }),
 )
 
-test.each([
+testSeries([
   [DAMAGED, COMPLETE],
   [BEHIND, DAMAGED],
   [BEHIND, COMPLETE],

@@ -7,6 +7,7 @@ import { readSplit } from '../../../src/node/recovery/other-history.ts'
 import { RestartNeeded, withRestarts } from '../../../src/node/recovery/restarts.ts'
 import { readOrphans } from '../../../src/node/recovery/split-transactions.ts'
 import { COMPARISON_MS } from '../../../src/replication/leader/witnesses.ts'
+import { slowTest, testSeries } from '../../series.ts'
 import { CLIENT_PORT, hostOf, INTERNAL_PORT } from '../cluster/test-cluster.ts'
 import { play, type Shop, TOPIC, withShop } from './old-copy.ts'
 
@@ -73,19 +74,21 @@ test('records that were acknowledged just before all nodes crashed are not cut f
     await shop.expectOneHistory()
   }))
 
-test.each([{}, { 'internal.snapshot.entries': '10' }])('the node with the lost history gives its records to the leaders: %o', properties =>
-  withShop({ nodes: 3, properties }, async shop => {
-    await split(shop)
-    await start(shop, 3)
-    expect(shop.logged(GAVE_UP)).toEqual([3])
-    expect(await shop.missing()).toEqual([])
-    expect(await setAsideOn(shop, 3)).toEqual([])
-    await shop.write()
-    await shop.expectOneHistory()
-  }),
+slowTest.each([{}, { 'internal.snapshot.entries': '10' }])(
+  'the node with the lost history gives its records to the leaders: %o',
+  properties =>
+    withShop({ nodes: 3, properties }, async shop => {
+      await split(shop)
+      await start(shop, 3)
+      expect(shop.logged(GAVE_UP)).toEqual([3])
+      expect(await shop.missing()).toEqual([])
+      expect(await setAsideOn(shop, 3)).toEqual([])
+      await shop.write()
+      await shop.expectOneHistory()
+    }),
 )
 
-test('records whose offsets were used again, or whose topic is lost, are set aside, and no others', () =>
+slowTest('records whose offsets were used again, or whose topic is lost, are set aside, and no others', () =>
   withShop({ nodes: 3 }, async shop => {
     await split(shop, () => shop.create('late', 2).then(() => shop.write('late')))
     // The same leader epochs, and more records than node 3 has.
@@ -96,7 +99,8 @@ test('records whose offsets were used again, or whose topic is lost, are set asi
     expect((await setAsideOn(shop, 3)).sort()).toEqual(missing.sort())
     expect(shop.cluster.world.host(hostOf(3)).lines.find(line => line.includes(GAVE_UP))).toMatch(/lostTopics\W+late/)
     await shop.expectOneHistory()
-  }))
+  }),
+)
 
 test('the committed offsets of the lost history come back', () =>
   withShop({ nodes: 3 }, async shop => {
@@ -162,7 +166,7 @@ function nextRegistration({ cluster }: Shop): Promise<void> {
   return cluster.until('node 3 registers', () => epochNow() > before)
 }
 
-test('a log that was cut is not eligible, although the start that cut it failed', () =>
+slowTest('a log that was cut is not eligible, although the start that cut it failed', () =>
   withShop({ nodes: 3 }, async shop => {
     const { cluster } = shop
     await splitPair(shop)
@@ -176,9 +180,10 @@ test('a log that was cut is not eligible, although the start that cut it failed'
     await shop.started()
     expect(await readSplit(cluster.node(3).quorum.meta)).toBeUndefined()
     await shop.expectOneHistory()
-  }))
+  }),
+)
 
-test('a replica keeps no records of the epoch in which its leader may write other ones', () =>
+slowTest('a replica keeps no records of the epoch in which its leader may write other ones', () =>
   withShop({ nodes: 3 }, async shop => {
     const { cluster } = shop
     await splitPair(shop)
@@ -190,9 +195,10 @@ test('a replica keeps no records of the epoch in which its leader may write othe
     await shop.started()
     await shop.expectOneHistory()
     expect((await setAsideOn(shop, 3)).sort()).toEqual((await shop.missing()).sort())
-  }))
+  }),
+)
 
-test('a replica keeps no records of an epoch that another leader begins just before the replica registers', () =>
+slowTest('a replica keeps no records of an epoch that another leader begins just before the replica registers', () =>
   withShop({ nodes: 3 }, async shop => {
     const { cluster } = shop
     await splitPair(shop, [4, 5])
@@ -211,7 +217,8 @@ test('a replica keeps no records of an epoch that another leader begins just bef
     await shop.expectOneHistory()
     expect(shop.logged('began to start again')).toEqual([3])
     expect((await setAsideOn(shop, 3)).sort()).toEqual((await shop.missing()).sort())
-  }))
+  }),
+)
 
 test.each([
   ['another replica can join', split],
@@ -283,7 +290,7 @@ test('a transaction that its coordinator has lost is aborted, although the node 
     await transact(shop, 'billing', 2)
   }))
 
-test('a transactional id works again although its coordinator has lost epochs that a partition knows', () =>
+slowTest('a transactional id works again although its coordinator has lost epochs that a partition knows', () =>
   withShop(ONE_COORDINATOR, async shop => {
     await transact(shop, 'billing', 0)
     await split(shop, () => transact(shop, 'billing', 2).then(() => transact(shop, 'billing', 2)))
@@ -291,16 +298,18 @@ test('a transactional id works again although its coordinator has lost epochs th
     await start(shop, 3)
     await shop.pause(3000)
     await expect(transact(shop, 'billing', 2)).resolves.toMatchObject({ partition: 2 })
-  }))
+  }),
+)
 
-test('a transaction whose commit marker is set aside is committed', () =>
+slowTest('a transaction whose commit marker is set aside is committed', () =>
   withShop(ONE_COORDINATOR, async shop => {
     await split(shop, await beginBill(shop))
     await shop.write(TOPIC, [2])
     await start(shop, 3)
     expect(await isBillCommitted(shop)).toBe(true)
     expect(shop.logged(ENDED)).toHaveLength(1)
-  }))
+  }),
+)
 
 test('a transaction of the lost history that its coordinator knows is left to its producer', () =>
   withShop(ONE_COORDINATOR, async shop => {
@@ -416,7 +425,7 @@ test('separate controllers give up a history that no broker has used, and the br
     expect(shop.logged(GAVE_UP)).toEqual([1, 2])
   }))
 
-test('brokers that are told to yield to the remaining controllers keep every record', () =>
+slowTest('brokers that are told to yield to the remaining controllers keep every record', () =>
   withShop({ nodes: 6, layout: 'separate' }, async shop => {
     await splitControllers(shop)
     for (const id of [4, 5, 6]) await shop.end(id, 'kill')
@@ -427,9 +436,10 @@ test('brokers that are told to yield to the remaining controllers keep every rec
     expect(missing.filter(each => !each.startsWith('late'))).toEqual([])
     expect((await setAsideOn(shop, 4)).sort()).toEqual(missing.sort())
     await shop.expectOneHistory()
-  }))
+  }),
+)
 
-test.each(['stop', 'kill', 'power cut'] as const)('nodes without an old copy raise no alarm in any order of starts: %s', end =>
+testSeries(['stop', 'kill', 'power cut'] as const)('nodes without an old copy raise no alarm in any order of starts: %s', end =>
   withShop({ nodes: 3 }, async shop => {
     for (const order of [
       [1, 2, 3],

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Env, type Kv, sleep } from '../../../src/env/env.ts'
 import { type RecoverOptions, recoverQuorum } from '../../../src/node/recovery/recover.ts'
+import { testSeries } from '../../series.ts'
 import { hostOf, type TestCluster, withCluster } from '../cluster/test-cluster.ts'
 
 function envOf({ world }: TestCluster, id: number): Env {
@@ -172,7 +173,7 @@ describe('a recovery', () => {
     )
   })
 
-  test.each([1, 2, 3, 4, 5, 6])('that loses its power at write %i never starts half done, and can be repeated', async crashAt => {
+  testSeries([1, 2, 3, 4, 5, 6])('that loses its power at write %i never starts half done, and can be repeated', async crashAt => {
     await withCluster(async cluster => {
       await loseAllBut3(cluster)
       const env = envOf(cluster, 3)

@@ -12,6 +12,7 @@ import {
   ResourcePatternTypes,
 } from '../../../src/products/kafkajs/index.ts'
 import { startCluster } from '../../../src/products/testing/cluster.ts'
+import { testSeries } from '../../series.ts'
 import { comparable, LIBRARIES, type Library, openBroker } from './stage.ts'
 
 type Call = (admin: Admin, client: Client) => Promise<unknown>
@@ -155,7 +156,7 @@ function placeOf(entry: unknown): string {
   return `${partition ?? groupId ?? ''}`
 }
 
-test.each(Object.keys(SCENARIOS))('%s as with kafkajs', async name => {
+testSeries(Object.keys(SCENARIOS))('%s as with kafkajs', async name => {
   const calls = SCENARIOS[name]!
   expect(await resultsOf(LIBRARIES.adapter, calls)).toMatchObject(await resultsOf(LIBRARIES.kafkajs, calls))
 })

@@ -1,5 +1,6 @@
 // A program sees the same with kafkajs and with the adapter: records, offsets, results, events and errors.
-import { describe, expect, test } from 'vitest'
+import { describe, expect } from 'vitest'
+import { testSeries } from '../../series.ts'
 import { event, LIBRARIES, play, readUntil, type Scenario, values } from './stage.ts'
 
 const toFirst = (value: string) => ({ value, partition: 0 })
@@ -344,7 +345,7 @@ const SCENARIOS: Record<string, Scenario> = {
 }
 
 describe('with kafkajs and with the adapter', () => {
-  test.each(Object.keys(SCENARIOS))('%s', async promise => {
+  testSeries(Object.keys(SCENARIOS))('%s', async promise => {
     const theirs = await play(LIBRARIES.kafkajs, SCENARIOS[promise]!)
     const ours = await play(LIBRARIES.adapter, SCENARIOS[promise]!)
     expect(ours).toEqual(theirs)

@@ -8,6 +8,7 @@ import { Produce } from '../../../src/protocol/api/00-produce.ts'
 import { Fetch } from '../../../src/protocol/api/01-fetch.ts'
 import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { BrokenBroker, DAMAGES, watchMemory, withBomb } from '../../client/damaged/broken-broker.ts'
+import { series } from '../../series.ts'
 
 const HURRY: Partial<KafkaConfig> = { requestTimeout: 1000, authenticationTimeout: 1000, retry: { initialRetryTime: 10, retries: 2 } }
 
@@ -31,7 +32,7 @@ async function start(config: Partial<KafkaConfig> = {}) {
 }
 
 // These tests mostly wait for time limits, so they share the time.
-test.concurrent.each(Object.keys(DAMAGES))('an answer that %s', async name => {
+test.concurrent.each(series(Object.keys(DAMAGES)))('an answer that %s', async name => {
   const { broker, kafka, close } = await start(HURRY)
   const [admin, producer] = [kafka.admin(), kafka.producer()]
   await producer.connect()

@@ -4,11 +4,12 @@ import { Playground } from '../../../src/products/learn/playground.ts'
 import { SimulatedStage } from '../../../src/products/learn/stages/simulated.ts'
 import { partsAt, STORIES, storyOf } from '../../../src/products/learn/stories/stories.ts'
 import { untilInSync, untilLeaderIsNot } from '../../../src/products/learn/stories/story.ts'
+import { testSeries } from '../../series.ts'
 import { CLAIMS, Visitor } from './claims.ts'
 
 const SEED = Number(process.env['SEED'] ?? 1)
 
-test.each(STORIES.slice(1).map(({ title, id }) => [title, id]))('the cluster does what the story "%s" says', async (_, id) => {
+testSeries(STORIES.slice(1).map(({ title, id }) => [title, id]))('the cluster does what the story "%s" says', async (_, id) => {
   const stage = await SimulatedStage.open(SEED)
   const playground = await stage.world.run(() => Playground.open(stage, id))
   await stage.world.run(() => CLAIMS[id]!(new Visitor(playground)), { maxMs: 60_000 })

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Kafka, type RunningNode, type RunningSchemaRegistry, startNode, startSchemaRegistry } from '../../../src/index.ts'
 import { startCluster } from '../../../src/products/testing/cluster.ts'
 import { askAs } from '../../env/http/request.ts'
+import { slowTest } from '../../series.ts'
 import { ask, register } from './http-client.ts'
 import { person } from './memory-registry.ts'
 
@@ -74,7 +75,7 @@ test('a write waits for a broker that restarts', async () => {
   expect(await registering).toBe(2)
 })
 
-test('the topic is deleted: the registry is empty, and goes on', async () => {
+slowTest('the topic is deleted: the registry is empty, and goes on', async () => {
   await using registry = await start()
   await register(registry, 'lost', person('id'))
   await using kafka = new Kafka({ bootstrapServers: node.bootstrapServers })

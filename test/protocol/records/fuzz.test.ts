@@ -7,9 +7,10 @@ import { BATCH_HEADER_BYTES, LOG_OVERHEAD } from '../../../src/protocol/batch.ts
 import { type Codec, compress, decompress } from '../../../src/protocol/compression.ts'
 import { ProtocolError } from '../../../src/protocol/errors.ts'
 import { decodeBatch, encodeBatch, type RecordInput } from '../../../src/protocol/records.ts'
+import { seriesLength } from '../../series.ts'
 import { Random } from './random.ts'
 
-const ROUNDS = 1500
+const ROUNDS = seriesLength(1500)
 const CAP = 1 << 20
 const NOW = 1_750_000_000_000
 const CODECS: Codec[] = [0, 1, 2, 3, 4]

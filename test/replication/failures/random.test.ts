@@ -4,10 +4,11 @@ import { expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
 import type { SeededRandom } from '../../../src/env/virtual/random.ts'
 import { NONE } from '../../../src/protocol/errors.ts'
+import { seriesLength } from '../../series.ts'
 import { ReplicationLab } from '../lab.ts'
 import { IDS, RandomFailures } from './random-failures.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? 24)
+const SEEDS = Number(process.env['SEEDS'] ?? seriesLength(24))
 const FIRST_SEED = Number(process.env['SEED'] ?? 1)
 const ROUNDS = 60
 

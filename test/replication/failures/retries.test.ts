@@ -5,10 +5,11 @@ import { sleep } from '../../../src/env/env.ts'
 import type { SeededRandom } from '../../../src/env/virtual/random.ts'
 import { NONE } from '../../../src/protocol/errors.ts'
 import { batchOf } from '../../log/lab.ts'
+import { seriesLength } from '../../series.ts'
 import { ReplicationLab } from '../lab.ts'
 import { IDS, RandomFailures } from './random-failures.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? 8)
+const SEEDS = Number(process.env['SEEDS'] ?? seriesLength(8))
 const FIRST_SEED = Number(process.env['SEED'] ?? 1)
 const ROUNDS = 50
 const IN_FLIGHT = 5

@@ -7,6 +7,7 @@ import type { Logger } from '../../../src/env/env.ts'
 import { realEnv } from '../../../src/env/real/env.ts'
 import { startNodeBehind } from '../../../src/index/start-node.ts'
 import { Kafka, restore, startNode } from '../../../src/index.ts'
+import { series, testSeries } from '../../series.ts'
 import { type Contents, readContents } from './contents.ts'
 import { KEEP, onTheDay, withCopy } from './recorded.ts'
 import { releasesWith } from './releases.ts'
@@ -30,7 +31,7 @@ async function expectIntact(place: ArchivePlace): Promise<void> {
   expect([faults, noteCount > 1, intactCount]).toEqual([[], true, noteCount])
 }
 
-describe.each(releasesWith('archive.directory.gz'))('release %s', release => {
+describe.each(series(releasesWith('archive.directory.gz')))('release %s', release => {
   test.each([
     ['archive', 'clusterSecretFile'],
     ['archive-encrypted', 'keyFile'],
@@ -46,7 +47,7 @@ describe.each(releasesWith('archive.directory.gz'))('release %s', release => {
     })
   })
 
-  test.each(['tiered', 'tiered-killed'])(
+  testSeries(['tiered', 'tiered-killed'])(
     'its directory %s serves every record from a copy of its archive, and goes on archiving',
     PATIENCE,
     async name => {

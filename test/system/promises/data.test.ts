@@ -10,6 +10,7 @@ import { MemoryObjects } from '../../../src/env/memory/objects.ts'
 import { realEnv } from '../../../src/env/real/env.ts'
 import { startNodeBehind } from '../../../src/index/start-node.ts'
 import { startCluster } from '../../../src/products/testing/cluster.ts'
+import { series } from '../../series.ts'
 import { type Contents, goOnProducing, readContents, type UnfinishedProducer } from './contents.ts'
 import { KEEP, onTheDay, withCopy } from './recorded.ts'
 import { RELEASES } from './releases.ts'
@@ -26,7 +27,7 @@ interface Facts {
 /** Long, because three nodes on disk run beside other tests. */
 const TIMEOUT_MS = 60_000
 
-describe.each(RELEASES)('release %s', release => {
+describe.each(series(RELEASES))('release %s', release => {
   test.each([
     ['one-node', 'that was stopped'],
     ['one-node-killed', 'that was killed'],

@@ -10,6 +10,7 @@ import type { BatchResult, SenderEvent } from '../../../../src/client/engine/sen
 import * as errors from '../../../../src/protocol/errors.ts'
 import { ZERO_UUID } from '../../../../src/util/uuid.ts'
 import { seeded } from '../../../net/fake-world.ts'
+import { seriesLength } from '../../../series.ts'
 import { Names } from '../../names.ts'
 import { SequenceModel } from '../../sequence-model.ts'
 
@@ -208,36 +209,39 @@ const NO_RESULT = { errorMessage: null, logAppendTimeMs: -1, recordErrors: [] }
 const FOUND = [447, 639, 1044]
 
 describe('the idempotent producer against a faulty broker', () => {
-  test.each([...Array.from({ length: 40 }, (_, seed) => seed), ...FOUND])('never duplicates, reorders or loses records (seed %i)', seed => {
-    const world = new WorldModel(seed)
-    const { random } = world
-    const records = 400
-    let next = 0
-    for (let turn = 0; turn < 6000 && (next < records || world.delivered.size + world.failed.size < records); turn++) {
-      world.faults = turn < 3000
-      const dice = random(100)
-      if (dice < 30 && next < records) {
-        const count = Math.min(random(8), records - next)
-        world.append(Array.from({ length: count }, () => ({ value: next++, partition: random(PARTITIONS) })))
+  test.each([...Array.from({ length: seriesLength(40) }, (_, seed) => seed), ...FOUND])(
+    'never duplicates, reorders or loses records (seed %i)',
+    seed => {
+      const world = new WorldModel(seed)
+      const { random } = world
+      const records = 400
+      let next = 0
+      for (let turn = 0; turn < 6000 && (next < records || world.delivered.size + world.failed.size < records); turn++) {
+        world.faults = turn < 3000
+        const dice = random(100)
+        if (dice < 30 && next < records) {
+          const count = Math.min(random(8), records - next)
+          world.append(Array.from({ length: count }, () => ({ value: next++, partition: random(PARTITIONS) })))
+        }
+        if (dice < 70) world.serve(random(NODES))
+        else if (dice < 80) world.identify()
+        else if (dice < 84 && world.faults) world.move()
+        else if (dice < 90) world.learn()
+        world.now += random(20)
+        world.do({ type: 'tick' })
       }
-      if (dice < 70) world.serve(random(NODES))
-      else if (dice < 80) world.identify()
-      else if (dice < 84 && world.faults) world.move()
-      else if (dice < 90) world.learn()
-      world.now += random(20)
-      world.do({ type: 'tick' })
-    }
-    expect(world.delivered.size + world.failed.size).toBe(records)
-    expect(world.state.bufferedBytes).toBe(0)
-    expect(world.state.active.size).toBe(0)
-    world.logs.forEach((log, partition) => {
-      expect(log.values).toEqual([...new Set(log.values)].sort((a, b) => a - b))
-      for (const [value, at] of world.delivered) if (at.partition === partition) expect(log.values[at.offset]).toBe(value)
-    })
-    const timed = world.state.options.deliveryTimeoutMs < 1e6
-    for (const [value, reason] of world.failed) {
-      if (!isBad(value) && !timed) expect(reason).toBe('INVALID_RECORD')
-    }
-    if (!timed) expect(world.delivered.size).toBeGreaterThan(records / 2)
-  })
+      expect(world.delivered.size + world.failed.size).toBe(records)
+      expect(world.state.bufferedBytes).toBe(0)
+      expect(world.state.active.size).toBe(0)
+      world.logs.forEach((log, partition) => {
+        expect(log.values).toEqual([...new Set(log.values)].sort((a, b) => a - b))
+        for (const [value, at] of world.delivered) if (at.partition === partition) expect(log.values[at.offset]).toBe(value)
+      })
+      const timed = world.state.options.deliveryTimeoutMs < 1e6
+      for (const [value, reason] of world.failed) {
+        if (!isBad(value) && !timed) expect(reason).toBe('INVALID_RECORD')
+      }
+      if (!timed) expect(world.delivered.size).toBeGreaterThan(records / 2)
+    },
+  )
 })

@@ -4,10 +4,11 @@
 import { expect, test } from 'vitest'
 import { SeededRandom } from '../../../../src/env/virtual/random.ts'
 import { NONE, NOT_ENOUGH_REPLICAS } from '../../../../src/protocol/errors.ts'
+import { seriesLength } from '../../../series.ts'
 import { ClassicClient } from './classic-client.ts'
 import { TestShard } from './test-shard.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? 40)
+const SEEDS = Number(process.env['SEEDS'] ?? seriesLength(40))
 const STEPS = 200
 const TOPICS = ['a', 'b', 'c'] as const
 

@@ -3,8 +3,9 @@ import type { Partitions } from '../../../../src/coordinators/group/assigned/typ
 import { assignTasks, type Work, type Worker } from '../../../../src/coordinators/group/streams/assignor.ts'
 import { idsOf, type TaskKind } from '../../../../src/coordinators/group/streams/tasks.ts'
 import { SeededRandom } from '../../../../src/env/virtual/random.ts'
+import { seriesLength } from '../../../series.ts'
 
-const SEEDS = 300
+const SEEDS = seriesLength(300)
 
 /** `0/7`: subtopology 0, partition 7. */
 function namesOf(tasks: Partitions, kind: TaskKind): string[] {

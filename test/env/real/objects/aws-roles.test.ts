@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { readCredentials } from '../../../../src/env/real/objects/aws-credentials.ts'
+import { slowTest } from '../../../series.ts'
 
 const ROLE = 'arn:aws:iam::123456789012:role/backup'
 const FIELDS = { AccessKeyId: 'role-id', SecretAccessKey: 'role-secret', Expiration: '2100-01-01T00:00:00Z' }
@@ -61,7 +62,7 @@ test('a profile assumes its role with the keys of another one', async () => {
   expect(requests).toEqual([expect.stringMatching(/Credential=own\/.*Action=AssumeRole&/)])
 })
 
-test('a role that is refused is named', async () => {
+slowTest('a role that is refused is named', async () => {
   await playAws(url => ({ AWS_CONTAINER_CREDENTIALS_FULL_URI: `${url}/away` }))
   await expect(readCredentials(process.env)).rejects.toThrow('the container role gave no credentials')
 })

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { realEnv } from '../../../../src/env/real/env.ts'
 import { findDamage } from '../../../../src/env/real/storage/level-files.ts'
+import { testSeries } from '../../../series.ts'
 
 const { kv } = realEnv({ logger: { log: () => {} } })
 const root = mkdtempSync(join(tmpdir(), 'ottla-level-'))
@@ -46,7 +47,7 @@ test('an undamaged database opens with all entries', async () => {
   expect(await entries()).toEqual(ENTRIES)
 })
 
-test.each([/\.ldb$/, /\.log$/, /^MANIFEST/, /^CURRENT/])('a flipped bit anywhere in %s is found', async pattern => {
+testSeries([/\.ldb$/, /\.log$/, /^MANIFEST/, /^CURRENT/])('a flipped bit anywhere in %s is found', async pattern => {
   const name = fileLike(pattern)
   const { length } = readFileSync(join(location, name))
   const all = Array.from({ length }, (_, at) => at)

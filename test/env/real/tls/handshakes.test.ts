@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { RealClock } from '../../../../src/env/real/clock.ts'
 import { silentLogger } from '../../../../src/env/real/logger.ts'
 import { RealNet } from '../../../../src/env/real/net.ts'
+import { slowTest } from '../../../series.ts'
 import { realCertificates } from '../../contract/certificates.ts'
 
 const { ca, server } = realCertificates()
@@ -31,20 +32,22 @@ function silent(port: number, count: number): Promise<{ readonly sockets: Socket
   return Promise.all(sockets.map(socket => new Promise(resolve => socket.once('connect', resolve)))).then(() => ({ sockets, closed }))
 }
 
-test('a client is served although silent connections use up all handshakes', () =>
+slowTest('a client is served although silent connections use up all handshakes', () =>
   withListener({ maxHandshakes: 2, handshakeTimeoutMs: 60_000 }, async (port, connectTls) => {
     const { closed } = await silent(port, 5)
     await connectTls()
     await Promise.all(closed.slice(0, 2))
-  }))
+  }),
+)
 
-test('handshakes of silent connections end one after another, so that a new client never waits for many', () =>
+slowTest('handshakes of silent connections end one after another, so that a new client never waits for many', () =>
   withListener({ maxHandshakes: 20, handshakeTimeoutMs: 60_000 }, async port => {
     const { sockets, closed } = await silent(port, 40)
     await Promise.race(closed)
     expect(sockets.filter(({ destroyed }) => destroyed)).toHaveLength(1)
     for (const socket of sockets) socket.destroy()
-  }))
+  }),
+)
 
 test('beyond the connections that may wait, the oldest are closed', () =>
   withListener({ maxHandshakes: 1, handshakeTimeoutMs: 60_000 }, async port => {

@@ -7,6 +7,7 @@ import { SimWorld } from '../../../../src/env/virtual/world.ts'
 import { readCopy } from '../../../../src/node/directory/meta/copy-file.ts'
 import { openMeta } from '../../../../src/node/directory/meta/open-meta.ts'
 import { Node } from '../../../../src/node/node.ts'
+import { testSeries } from '../../../series.ts'
 import { batchOf, createTopic, fetchFrom, produce, RawClient } from '../../test-node.ts'
 
 const directory = '/data'
@@ -269,7 +270,7 @@ describe('the copy', () => {
       await expectLevel(machine, meta)
     }))
 
-  test.each(Array.from({ length: 30 }, (_, i) => i + 1))('has every synced write after a power cut at any moment (seed %i)', seed =>
+  testSeries(Array.from({ length: 30 }, (_, i) => i + 1))('has every synced write after a power cut at any moment (seed %i)', seed =>
     on(async machine => {
       const { world } = machine
       const meta = await openMeta(world.env('broker'), { directory })

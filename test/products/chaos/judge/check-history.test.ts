@@ -5,8 +5,9 @@ import { SeededRandom } from '../../../../src/env/virtual/random.ts'
 import type { AnomalyKind } from '../../../../src/products/chaos/judge/anomalies.ts'
 import { checkHistory } from '../../../../src/products/chaos/judge/check-history.ts'
 import type { HistoryEvent, SeenRecord } from '../../../../src/products/chaos/judge/history.ts'
+import { seriesLength } from '../../../series.ts'
 
-const SEEDS = 100
+const SEEDS = seriesLength(100)
 const FACTS = { readersFinish: true, groupsGoForward: true }
 
 type Of<T extends HistoryEvent['type']> = Extract<HistoryEvent, { type: T }>

@@ -1,6 +1,7 @@
 // Each experiment on virtual time, with a mistake that it must find. Whole runs of correct programs are in whole-runs.exam.ts.
 import { expect, test, vi } from 'vitest'
 import type { ExperimentName, Outcome } from '../../../../src/products/chaos/program-run/result.ts'
+import { slowTest, testSeries } from '../../../series.ts'
 import { careful, hasty, invoiceOf, orderOf, sink, storingAtDelivery, subscribed, transactional } from './programs.ts'
 import { type Options, outcomesOf, type Program, runVirtually, SPARSE } from './virtual-run.ts'
 
@@ -9,7 +10,7 @@ vi.setConfig({ testTimeout: 120_000 })
 const CHECKED = { out: [], hasCheck: true }
 const NOT_IDEMPOTENT = { idempotent: false }
 
-test.each<[ExperimentName, Outcome, string | undefined, Program, Options]>([
+testSeries<[ExperimentName, Outcome, string | undefined, Program, Options]>([
   ['kill-while-writing', 'lost', 'commit-before-acknowledgement', hasty(1000), {}],
   ['kill-before-commit', 'twice', 'offsets-outside-transaction', transactional({ commits: 'outside' }), { exactlyOnce: true }],
   ['kill-before-first-commit', 'lost', 'starts-at-latest', careful({ consumer: { autoOffsetReset: 'latest' } }), {}],
@@ -31,7 +32,7 @@ test('the careful twin keeps the promise when it is killed, and the result is pl
   expect(JSON.parse(JSON.stringify(result))).toEqual(result)
 })
 
-test.each([
+slowTest.each([
   [false, 'lost', 'commit-before-acknowledgement'],
   [true, 'twice', 'work-repeated'],
 ])(
@@ -43,13 +44,13 @@ test.each([
   },
 )
 
-test('one partition cannot wait alone if the program writes to no other', async () => {
+slowTest('one partition cannot wait alone if the program writes to no other', async () => {
   const program = careful({ outputs: order => [{ ...invoiceOf(order), key: Buffer.from('all') }] })
   const { experiments } = await runVirtually(program, { only: ['one-partition-waits'] })
   expect(experiments[1]).toMatchObject({ outcome: 'cannot-aim', detail: 'all its writes go to one partition' })
 })
 
-test('a program that sends each input to its dead letters does not work', async () => {
+slowTest('a program that sends each input to its dead letters does not work', async () => {
   const result = await runVirtually(careful({ outputs: order => [invoiceOf(order, 'trash')] }), { ...SPARSE, out: ['invoices', 'trash'] })
   const detail = expect.stringMatching(
     /^no id of an input has appeared in invoices .* 0 outputs in invoices, [\d,]+ outputs in trash.*--sample/,
@@ -57,7 +58,7 @@ test('a program that sends each input to its dead letters does not work', async 
   expect(result).toMatchObject({ verdict: 'does-not-work', experiments: [{ detail }] })
 })
 
-test('a refusal hits the usual results, also if most lines of the sample become dead letters', async () => {
+slowTest('a refusal hits the usual results, also if most lines of the sample become dead letters', async () => {
   const sample = [0, 0, 0, 5].map(total => JSON.stringify({ id: 1, total })).join('\n')
   const program = careful({
     outputs: order => [invoiceOf(order, orderOf(order).total > 0 ? 'invoices' : 'trash')],
@@ -67,7 +68,7 @@ test('a refusal hits the usual results, also if most lines of the sample become 
   expect(experiments).toMatchObject([{ outcome: 'ok', outputsByTopic: { invoices: 12 } }, { outcome: 'lost' }])
 })
 
-test.each([
+slowTest.each([
   ['works again', false, { outcome: expect.stringMatching(/^(ok|twice)$/) }],
   ['takes only its error path', true, { outcome: 'stuck', detail: expect.stringContaining('none has appeared in the output of --check') }],
 ])('a program with --check and a topic for bad lines is judged by its table if it %s after a restart', async (_, breaks, expected) => {
@@ -87,7 +88,7 @@ test.each([
   expect(experiments).toMatchObject([{ outcome: 'ok' }, expected])
 })
 
-test('--ordered is undecided if no two outputs have an order', async () => {
+slowTest('--ordered is undecided if no two outputs have an order', async () => {
   const program = careful({ outputs: order => [0, 1].map(partition => ({ ...invoiceOf(order), partition })) })
   const result = await runVirtually(program, { ordered: true })
   expect(result).toMatchObject({ verdict: 'undecided', experiments: [{ detail: expect.stringContaining('nothing to compare') }] })

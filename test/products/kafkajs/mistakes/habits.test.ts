@@ -1,6 +1,7 @@
 // Programs that are careless in ways which kafkajs allows, or which its manual shows, do the same with the adapter.
 import { expect, test } from 'vitest'
 import type { Consumer } from '../../../../src/products/kafkajs/types.ts'
+import { testSeries } from '../../../series.ts'
 import { event, LIBRARIES, play, readUntil, type Scenario, type Stage } from '../stage.ts'
 
 const topic = 'orders'
@@ -145,7 +146,7 @@ const SCENARIOS: Readonly<Record<string, [Scenario, unknown[]]>> = {
   ],
 }
 
-test.each(Object.keys(SCENARIOS))('%s', async name => {
+testSeries(Object.keys(SCENARIOS))('%s', async name => {
   const [scenario, expected] = SCENARIOS[name]!
   const [theirs, ours] = await Promise.all([play(LIBRARIES.kafkajs, scenario), play(LIBRARIES.adapter, scenario)])
   expect(ours).toEqual(theirs)

@@ -16,6 +16,7 @@ import {
   type TestCluster,
   withCluster,
 } from '../../../node/cluster/test-cluster.ts'
+import { testSeries } from '../../../series.ts'
 
 const STAYS = { 'broker.demotion.enable': 'false' }
 const APART = { voters: [9], brokers: [1, 2, 3] }
@@ -91,7 +92,7 @@ const pause = ({ world }: TestCluster, id: number) => (world.host(hostOf(id)).pa
 const DISK = 'The disk of broker 1 hangs'
 const LINKS = 'the links between broker 1 and brokers 2 and 3'
 
-test.each([
+testSeries([
   ['the disk of a single node hangs', { voters: [], brokers: [1] }, hang, DISK],
   ["the disk hangs, with Kafka's timing", { properties: { timing: 'kafka' } }, hang, DISK],
   ['a disk with a budget hangs', { properties: { ...STAYS, 'disk.budget': '1GB' } }, hang, DISK],
@@ -110,7 +111,7 @@ test.each([
   }),
 )
 
-test.each([
+testSeries([
   ['a disk that hangs', {}, hang, DISK],
   ['links that are cut', APART, cut, LINKS],
   ['links that drop large packets', APART, dropLarge, 'the link between broker 1 and broker'],
@@ -131,7 +132,7 @@ test.each([
   }),
 )
 
-test.each([
+testSeries([
   ['the active one', [7, 8, 9], true],
   ['a standby', [7, 8, 9], false],
   ['the only one', [9], true],
@@ -185,7 +186,7 @@ test('a bootstrap broker that does not know that it is fenced is not believed', 
     expect([status.nodes[0]!.state, state.nodes[0]!.status, status.quorumError, status.leaderless]).toEqual(['down', 'down', null, []])
   }))
 
-test.each([
+testSeries([
   ['that is short of CPU time', (cluster: TestCluster) => cluster.limitCpu(0.05)],
   ['with a node that was paused', (cluster: TestCluster) => pause(cluster, 1)],
   ['that was paused as a whole', (cluster: TestCluster) => cluster.voters.map(id => pause(cluster, id))],

@@ -1,6 +1,7 @@
 // Healthy readers get no warning and no false sentence for ten minutes. Then all are broken, and each trouble is told in time.
 import { beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterState } from '../../../../src/products/operations/state/cluster-state.ts'
+import { series, slowTest } from '../../../series.ts'
 import { inZoo, type Trouble, type Zoo } from './zoo.ts'
 
 const HEALTHY_MS = 600_000
@@ -166,7 +167,7 @@ let [healthy, broken, brokenAt] = [[] as ClusterState[], [] as ClusterState[], 0
 beforeAll(async () => {
   await inZoo(async zoo => {
     const breakers = []
-    for (const [name, { start }] of Object.entries(READERS)) breakers.push(await start(zoo, name))
+    for (const [name, { start }] of series(Object.entries(READERS))) breakers.push(await start(zoo, name))
     await zoo.sleep(HEALTHY_MS)
     ;[healthy, brokenAt] = [[...zoo.states], zoo.now()]
     for (const breakIt of breakers) breakIt()
@@ -183,7 +184,7 @@ test('the cluster is green at each poll while all are healthy', () => {
   expect(healthy.flatMap(({ concerns }) => concerns.map(({ sentence }) => sentence))).toEqual([])
 })
 
-describe.each(Object.entries(READERS))('%s', (name, reader) => {
+describe.each(series(Object.entries(READERS)))('%s', (name, reader) => {
   test('is not blamed while it is healthy', () => {
     const rows = rowsOf(healthy, name)
     const sentences = rows.flatMap(({ sentence, causes }) => [sentence, ...causes.map(cause => cause.sentence)])
@@ -205,11 +206,11 @@ describe.each(Object.entries(READERS))('%s', (name, reader) => {
   })
 })
 
-test('a record with an old timestamp waits only from the time at which it came', () => {
+slowTest('a record with an old timestamp waits only from the time at which it came', () => {
   expect(Math.max(...rowsOf(healthy.slice(20), 'old-records').map(({ lagSeconds }) => lagSeconds ?? 0))).toBeLessThan(20)
 })
 
-test('a member that hangs is blamed when its max.poll.interval.ms is over, and not before', () => {
+slowTest('a member that hangs is blamed when its max.poll.interval.ms is over, and not before', () => {
   const blamed = rowsOf(broken, 'streams').find(({ causes }) => causes.some(({ kind }) => kind !== 'not-committing'))
   expect(blamed?.sentence).toMatch(/a poll takes too long/)
   expect(blamed?.afterMs).toBeGreaterThanOrEqual(MAX_POLL_MS)

@@ -3,10 +3,11 @@ import { type Schema, Validator } from '@cfworker/json-schema'
 import { expect, test } from 'vitest'
 import { SeededRandom } from '../../../../src/env/virtual/random.ts'
 import { JSON_SCHEMA } from '../../../../src/products/registry/formats/json.ts'
+import { seriesLength } from '../../../series.ts'
 
 type JsonObject = Record<string, unknown>
 
-const SEEDS = 8
+const SEEDS = seriesLength(8)
 const PAIRS = 80
 const NAMES = ['a', 'b', 'x-c']
 const PLAIN: readonly unknown[] = [

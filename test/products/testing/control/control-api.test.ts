@@ -6,6 +6,7 @@ import { type Cluster, Snapshot, startCluster } from '../../../../src/products/t
 import { ControlApi } from '../../../../src/products/testing/control/control-api.ts'
 import { ROUTES } from '../../../../src/products/testing/control/routes.ts'
 import { WorkerCluster } from '../../../../src/products/testing/fixtures/worker-cluster.ts'
+import { slowTest } from '../../../series.ts'
 
 const logger = { log: () => {} }
 let cluster: Cluster
@@ -102,7 +103,7 @@ test('the snapshot of a cluster is a file that another one begins with', async (
   expect(copy.leaderOf('seeded')).toBeGreaterThan(0)
 })
 
-test('the description has each route, and each route of the description answers', async () => {
+slowTest('the description has each route, and each route of the description answers', async () => {
   const { json } = await ask('GET /openapi.json')
   const described = Object.entries<object>(json.paths).flatMap(([path, methods]) =>
     Object.keys(methods).map(method => `${method.toUpperCase()} ${path}`),

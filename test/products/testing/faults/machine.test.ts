@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { Kafka } from '../../../../src/index/kafka.ts'
 import { type Cluster, startCluster } from '../../../../src/products/testing/cluster.ts'
+import { slowTest } from '../../../series.ts'
 
 const logger = { log: () => {} }
 let cluster: Cluster
@@ -40,7 +41,7 @@ test('records wait for a slow disk, and not after heal', async () => {
   expect(await sendingMs()).toBeLessThan(299)
 })
 
-test('a full disk refuses new records while old ones are read, until heal', async () => {
+slowTest('a full disk refuses new records while old ones are read, until heal', async () => {
   await sendingMs()
   const leader = cluster.leaderOf(topic)!
   await cluster.fullDisk(leader)
@@ -74,7 +75,7 @@ test('a clock that jumps stamps records with its own time', async () => {
   expect(Math.abs(Date.now() - hour - timestamp)).toBeLessThan(10_000)
 })
 
-test('a node that only the others do not hear is replaced as leader', async () => {
+slowTest('a node that only the others do not hear is replaced as leader', async () => {
   const leader = cluster.leaderOf(topic)!
   await cluster.partition({ from: [leader], to: [1, 2, 3].filter(id => id !== leader) })
   await cluster.waitForLeader(topic, 0, { not: leader })

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { AssignorName } from '../../../../../src/client/engine/group/assignors.ts'
 import { sleep } from '../../../../../src/env/env.ts'
 import { type Scene, withNode } from '../../../../node/test-node.ts'
+import { series } from '../../../../series.ts'
 import { Books, eventually, fill, isShared, Member, withTopic } from '../members.ts'
 
 const QUICK = { sessionTimeoutMs: 6000, heartbeatIntervalMs: 500, autoCommitIntervalMs: 300 }
@@ -22,7 +23,7 @@ async function ends(...members: readonly Member[]): Promise<void> {
 const all = (books: Books) => [...books.read.values()].flat()
 const inOrder = (values: readonly string[]) => [...values].sort((a, b) => Number(a) - Number(b))
 
-describe.each(ASSIGNOR_LISTS)('three members with %s %s', (...partitionAssignors) => {
+describe.each(series(ASSIGNOR_LISTS))('three members with %s %s', (...partitionAssignors) => {
   test('share the partitions, again after one leaves or dies, and skip no record', async () => {
     await withNode(async (scene: Scene) => {
       const kafka = await withTopic(scene, 't', 6)
