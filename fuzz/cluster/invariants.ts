@@ -2,19 +2,19 @@
 // Throws at the first violation. The checks run after every event, so they compare numbers, and build text only for a violation.
 // The logs are compared from time to time and at the end.
 
-import type { Broker } from '../../../broker/broker.ts'
-import type { SimHost } from '../../../env/virtual/host.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../../../metadata/image/image.ts'
-import { encodeRecord } from '../../../metadata/image/records.ts'
-import { formatLevel } from '../../../metadata/image/release.ts'
-import { recordsOf } from '../../../metadata/image/snapshot.ts'
-import type { Node } from '../../../node/node.ts'
-import type { LocalReplica } from '../../../replication/local-replica.ts'
-import { AssertionError } from '../../../util/assert.ts'
-import { crc32c } from '../../../util/crc32c.ts'
-import { Invariants, type Leaders } from '../../testing/invariants.ts'
-import type { ClusterNode } from './node.ts'
-import { firstDifference, storedBatches } from './stored-batches.ts'
+import type { Broker } from '../../src/broker/broker.ts'
+import type { SimHost } from '../../src/env/virtual/host.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image/image.ts'
+import { encodeRecord } from '../../src/metadata/image/records.ts'
+import { formatLevel } from '../../src/metadata/image/release.ts'
+import { recordsOf } from '../../src/metadata/image/snapshot.ts'
+import type { Node } from '../../src/node/node.ts'
+import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
+import { firstDifference, storedBatches } from '../../src/products/simulation/cluster/stored-batches.ts'
+import { Invariants, type Leaders } from '../../src/products/testing/invariants.ts'
+import type { LocalReplica } from '../../src/replication/local-replica.ts'
+import { AssertionError } from '../../src/util/assert.ts'
+import { crc32c } from '../../src/util/crc32c.ts'
 
 /** Number of events between two comparisons of all logs. */
 const LOGS_EVERY = 4000
