@@ -1,191 +1,115 @@
-// One process of `npm run sim` (test/fuzz/run.ts):
-// [--cluster | --limping | --liveness | --overload] [--transactions] --seeds 1..100 | --seed 7 [--trace] [--twice K] [--share I/N] [--bail]
-// [--minutes M] [--only-troubles 2,5]
-// A seed simulates a single broker; with --cluster a cluster of one to five brokers; with --limping a cluster whose disks and links limp;
-// with --liveness a cluster whose majority must make progress under faults that stay; with --overload one that is short of CPU time.
-// --transactions passes over the seeds without transactions.
-// Every K-th seed runs twice (default: each) and must give the same result both times.
-// The output has the failures with the command that repeats them, and names the fewest faults that cause each, unless --bail is given.
-// The last line is a summary. With --share, the parent process adds up the summaries.
-
+// `npm run sim -- NAME`: parses the options, divides the seeds among processes, and prints a summary.
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { parseArgs } from 'node:util'
+import { reportCounts } from '../build/counts.ts'
 import type { SimWorld } from '../src/env/virtual/world.ts'
-import { clusterPlanOf } from './cluster/cluster-plan.ts'
-import { limpingPlanOf } from './cluster/limping-plan.ts'
-import { livenessPlanOf } from './liveness/liveness-plan.ts'
-import { overloadPlanOf } from './overload/overload-plan.ts'
-import { brokerPlanOf, type Plan, type Steady } from './plan.ts'
-import { reasonsOf, shrinkTroubles, withTroubles } from './shrink.ts'
-import { type SimulationResult, simulate } from './simulation.ts'
-import { add, type Sum, summary, WITH_TRANSACTIONS } from './summary.ts'
+import { add, type Sum } from './result.ts'
+import { type RunOptions, runSeeds, type Simulator, type Totals } from './seeds.ts'
+import { SIMULATORS } from './simulators.ts'
 
-const USAGE =
-  'npm run sim -- [--cluster | --limping | --liveness | --overload] [--transactions] --seeds A..B | --seed N [--only-troubles 2,5 | none] [--minutes M] [--trace] [--twice K] [--jobs N] [--bail] [--steady-leases] [--steady-storage] [--steady-transactions] [--steady-layout] [--steady-stalls]'
+const simulators = new Map<string, Simulator>(Object.entries(SIMULATORS))
+const HELP = `npm run sim -- NAME [options]
+${[...simulators].map(([name, { about }]) => `  ${name.padEnd(19)} ${about}`).join('\n')}
+Options of all simulators:
+  --seeds A..B        default: 1..20; or --seed N
+  --jobs N            run in N processes
+  --minutes M         start no seed after this time
+  --twice K           run every Kth seed twice, and compare the events (default: 10; 0: none)
+  --trace             print each event
+  --bail              stop each process at its first failure, and do not shrink it
+Options of some:
+  --only-faults 2,5   keep only these faults of the seed, or none
+  --transactions      skip the seeds without transactions
+  --steady-PART       leave out a part of the plan: leases, storage, transactions, layout or stalls
+  --slip NAME         let the operator make only this slip, or none`
 
-/** The plans of seeds, by the argument that chooses them. */
-const PLANS = {
-  '': brokerPlanOf,
-  '--cluster': clusterPlanOf,
-  '--limping': limpingPlanOf,
-  '--liveness': livenessPlanOf,
-  '--overload': overloadPlanOf,
-} as const
+/** The options of all simulators. The parent process gives each child its index as `--job`. */
+const COMMON = ['seeds', 'seed', 'jobs', 'job', 'minutes', 'twice', 'trace', 'bail']
+const WITHOUT_VALUE = /^(trace|bail|transactions|steady-.*)$/
 
-interface Arguments {
-  readonly first: number
-  readonly last: number
-  readonly trace: boolean
-  /** Every how many seeds one runs twice; 0 for none. */
-  readonly twice: number
-  /** Index of this process and number of processes. It runs every `count`-th seed. */
-  readonly share: { readonly index: number; readonly count: number } | undefined
-  readonly bail: boolean
-  readonly plans: keyof typeof PLANS
-  /** True if only the seeds with transactions run. */
-  readonly transactions: boolean
-  /** No seed starts after this many minutes. Infinity: all seeds run. */
-  readonly minutes: number
-  /** Numbers of the faults that stay in the plan; undefined: all. */
-  readonly onlyTroubles: readonly number[] | undefined
-  /** The parts that the plans leave out. */
-  readonly steady: Steady
+function refuse(reason: string): never {
+  console.error(`${reason}\n\n${HELP}`)
+  process.exit(2)
 }
 
-function parseArguments(words: readonly string[]): Arguments {
-  let [first, last, twice] = [1, 20, 1]
-  let [trace, bail, transactions] = [false, false, false]
-  let plans: Arguments['plans'] = ''
-  let minutes = Number.POSITIVE_INFINITY
-  let share: Arguments['share']
-  let onlyTroubles: Arguments['onlyTroubles']
-  let steady: Steady = {}
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i]!
-    if (word === '--trace') trace = true
-    else if (word === '--bail') bail = true
-    else if (word === '--cluster' || word === '--limping' || word === '--liveness' || word === '--overload') plans = word
-    else if (word === '--transactions') transactions = true
-    else if (word === '--seed') first = last = numberOf(word, words[++i])
-    else if (word === '--minutes') minutes = numberOf(word, words[++i])
-    else if (word === '--steady-leases') steady = { ...steady, leases: true }
-    else if (word === '--steady-storage') steady = { ...steady, storage: true }
-    else if (word === '--steady-transactions') steady = { ...steady, transactions: true }
-    else if (word === '--steady-layout') steady = { ...steady, layout: true }
-    else if (word === '--steady-stalls') steady = { ...steady, stalls: true }
-    else if (word === '--only-troubles') onlyTroubles = listOf(word, words[++i])
-    else if (word === '--twice') twice = numberOf(word, words[++i])
-    else if (word === '--seeds') [first, last] = pairOf(word, /^(\d+)\.\.(\d+)$/, words[++i])
-    else if (word === '--share') {
-      const [index, count] = pairOf(word, /^(\d+)\/(\d+)$/, words[++i])
-      share = { index, count }
-    } else throw new Error(`unknown argument ${word}: ${USAGE}`)
+function parse(args: string[], names: readonly string[]): ReadonlyMap<string, string> {
+  const options = Object.fromEntries(names.map(key => [key, { type: WITHOUT_VALUE.test(key) ? 'boolean' : 'string' } as const]))
+  try {
+    return new Map(Object.entries(parseArgs({ args, options }).values).map(([key, value]) => [key, String(value)]))
+  } catch (error) {
+    return refuse(`${(error as Error).message}. This simulator takes --${names.filter(key => key !== 'job').join(', --')}.`)
   }
-  if (transactions && steady.transactions === true) throw new Error(`--transactions and --steady-transactions leave no seed: ${USAGE}`)
-  if (plans !== '' && plans !== '--cluster' && Object.keys(steady).some(part => plans !== '--liveness' || part !== 'stalls'))
-    throw new Error(`${plans} does not go with this --steady argument: ${USAGE}`)
-  return { first, last, trace, twice, share, bail, plans, transactions, minutes, onlyTroubles, steady }
 }
 
-function listOf(name: string, word: string | undefined): number[] {
-  return word === 'none' ? [] : (word ?? '').split(',').map(part => numberOf(name, part))
+/** Returns the numbers in the value of an option; undefined without the option. */
+function numbers(option: string, form = /^\d+$/): number[] | undefined {
+  const text = given.get(option)
+  if (text === undefined) return undefined
+  return form.test(text) ? (text.match(/\d+/g) ?? []).map(Number) : refuse(`--${option} cannot be '${text}'.`)
 }
 
-function numberOf(name: string, word: string | undefined): number {
-  if (word === undefined || !/^\d+$/.test(word)) throw new Error(`${name} takes a number: ${USAGE}`)
-  return Number(word)
+if (process.argv.includes('--help')) {
+  console.log(HELP)
+  process.exit(0)
 }
+const [name = '', ...words] = process.argv.slice(2)
+const simulator = simulators.get(name) ?? refuse('The first argument must be the name of a simulator.')
+const given = parse(words, [...COMMON, ...simulator.options])
+const own = simulator.options.filter(key => given.has(key))
+const [first = 1, last = first] = numbers('seed') ?? numbers('seeds', /^\d+\.\.\d+$/) ?? [1, 20]
+const [jobs = 1] = numbers('jobs', /^[1-9]\d*$/) ?? []
+const [job] = numbers('job') ?? []
+const [minutes = Number.POSITIVE_INFINITY] = numbers('minutes') ?? []
 
-function pairOf(name: string, form: RegExp, word: string | undefined): [number, number] {
-  const match = form.exec(word ?? '')
-  if (match === null) throw new Error(`${name} does not take ${word}: ${USAGE}`)
-  return [Number(match[1]), Number(match[2])]
-}
-
-/** The world that is running. Promises that reject without a handler count as its failures. */
-let current: SimWorld | undefined
+/** The world that is running. A promise that rejects without a handler fails its seed. */
+let world: SimWorld | undefined
 process.on('unhandledRejection', error => {
-  if (current === undefined) throw error
-  current.failures.push({ host: 'somewhere', error })
+  if (world === undefined) throw error
+  world.failures.push({ host: 'somewhere', error })
 })
 
-type Drawing = Pick<Arguments, 'plans' | 'steady' | 'onlyTroubles'>
-
-function planOf(seed: number, { plans, steady, onlyTroubles }: Drawing): Plan {
-  const plan = PLANS[plans](seed, steady)
-  return onlyTroubles === undefined ? plan : withTroubles(plan, onlyTroubles)
+const options: RunOptions = {
+  command: ['npm run sim --', name, ...own.map(key => (WITHOUT_VALUE.test(key) ? `--${key}` : `--${key} ${given.get(key)}`))].join(' '),
+  twice: numbers('twice')?.[0] ?? 10,
+  bail: given.has('bail'),
+  print: console.log,
+  ...(given.has('trace') && { trace: console.log }),
+  onWorld: created => (world = created),
+  slip: given.get('slip'),
+  steady: Object.fromEntries(own.filter(key => key.startsWith('steady-')).map(key => [key.slice('steady-'.length), true])),
+  onlyFaults: numbers('only-faults', /^(none|\d+(,\d+)*)$/),
+  needsTransactions: given.has('transactions'),
 }
 
-async function runSeed(
-  seed: number,
-  { trace, twice, ...drawing }: Drawing & { readonly trace: boolean; readonly twice: boolean },
-): Promise<{ result: SimulationResult; reasons: string[] }> {
-  const plan = planOf(seed, drawing)
-  const result = await simulate(seed, plan, trace ? { onWorld, trace: line => console.log(line) } : { onWorld })
-  const again = twice ? await simulate(seed, plan, { onWorld }) : result
-  current = undefined
-  const reasons = reasonsOf(result)
-  if (again.hash !== result.hash)
-    reasons.push(`not the same story twice: ${result.hash} in ${result.eventCount} events, then ${again.hash} in ${again.eventCount}`)
-  return { result, reasons }
+function* ownSeeds(): Generator<number> {
+  for (let seed = first + (job ?? 0); seed <= last && performance.now() < minutes * 60_000; seed += jobs) yield seed
 }
 
-function onWorld(world: SimWorld): void {
-  current = world
+const runHere = () => runSeeds(simulator, ownSeeds(), options).finally(() => (world = undefined))
+
+/** @returns undefined if the child process crashed */
+async function runChild(index: number): Promise<Totals | undefined> {
+  let totals: Totals | undefined
+  const child = fork(process.argv[1]!, [name, ...words, '--job', String(index)]).on('message', (sent: Totals) => (totals = sent))
+  const [exitCode] = await once(child, 'close')
+  return exitCode === 0 ? totals : undefined
 }
 
-async function report(
-  seed: number,
-  o: Drawing & Pick<Arguments, 'trace' | 'bail'> & { readonly result: SimulationResult; readonly reasons: readonly string[] },
-): Promise<void> {
-  console.log(`seed ${seed} failed:`)
-  for (const reason of o.reasons.slice(0, 10)) console.log(`  ${reason.replaceAll('\n', '\n    ')}`)
-  if (o.reasons.length > 10) console.log(`  … and ${o.reasons.length - 10} more`)
-  console.log(`  last words:`)
-  for (const line of o.result.lines) console.log(`    ${line.trimEnd()}`)
-  const only = !o.trace && !o.bail && o.onlyTroubles === undefined ? await onlyNeeded(seed, o) : ''
-  const steady = Object.keys(o.steady)
-    .map(part => ` --steady-${part}`)
-    .join('')
-  console.log(`  replay: npm run sim -- ${o.plans && `${o.plans} `}--seed ${seed}${steady}${only} --trace`)
+async function runAll(): Promise<void> {
+  const all = await Promise.all(jobs === 1 ? [runHere()] : Array.from({ length: jobs }, (_, index) => runChild(index)))
+  const counts: Sum & { seeds: number } = { seeds: 0 }
+  for (const totals of all) add(counts, totals?.counts ?? {})
+  const failed = all.flatMap(totals => totals?.failed ?? []).sort((a, b) => a - b)
+  const problems = [
+    ...(failed.length > 0 ? [`${failed.length} FAILED: ${failed.join(' ')}`] : []),
+    ...(all.includes(undefined) ? ['a process CRASHED'] : counts.seeds === 0 ? ['the options leave NO SEED'] : []),
+  ]
+  const facts = Object.entries(counts).map(([unit, count]) => `${count} ${unit}`)
+  console.log(`${facts.join(', ')}; ${process.uptime().toFixed(1)} s; ${problems.join('; ') || 'all passed'}`)
+  reportCounts({ seeds: counts.seeds })
+  process.exitCode = problems.length === 0 ? 0 : 1
 }
 
-/**
- * Prints the faults without which the seed does not fail in this way.
- * @returns the command line argument that leaves out all others
- */
-async function onlyNeeded(seed: number, o: Drawing & { readonly result: SimulationResult }): Promise<string> {
-  const [reason] = reasonsOf(o.result)
-  if (reason === undefined) return ''
-  const plan = planOf(seed, o)
-  const needed = await shrinkTroubles(seed, { plan, reason, onWorld })
-  current = undefined
-  console.log(`  it takes ${needed.length} of ${plan.troubles.length} troubles:`)
-  for (const [i, { afterEvents, trouble }] of withTroubles(plan, needed).troubles.entries())
-    console.log(`    ${needed[i]}: after ${afterEvents} events ${JSON.stringify(trouble)}`)
-  return ` --only-troubles ${needed.length === 0 ? 'none' : needed.join(',')}`
-}
-
-async function main(): Promise<number> {
-  const o = parseArguments(process.argv.slice(2))
-  const startedAt = performance.now()
-  const sum: Sum = {}
-  const failed: number[] = []
-  for (let seed = o.first; seed <= o.last && performance.now() - startedAt < o.minutes * 60_000; seed++) {
-    if (o.share !== undefined && (seed - o.first) % o.share.count !== o.share.index) continue
-    const hasTransactions = planOf(seed, o).transactions !== undefined
-    if (o.transactions && !hasTransactions) continue
-    const twice = o.twice > 0 && (seed - o.first) % o.twice === 0
-    const { result, reasons } = await runSeed(seed, { ...o, twice })
-    add(sum, { seeds: 1, twice: twice ? 1 : 0, virtualMs: result.virtualMs * (twice ? 2 : 1), events: result.eventCount })
-    add(sum, { ...result.counts, ...result.troubles, ...(hasTransactions ? { [WITH_TRANSACTIONS]: 1 } : {}) })
-    if (reasons.length === 0) continue
-    failed.push(seed)
-    await report(seed, { ...o, result, reasons })
-    if (o.bail) break
-  }
-  add(sum, { cpuMs: process.cpuUsage().user / 1000 })
-  const seconds = (performance.now() - startedAt) / 1000
-  console.log(o.share === undefined ? summary(sum, seconds, failed) : `share ${JSON.stringify({ sum, failed })}`)
-  return failed.length === 0 ? 0 : 1
-}
-
-process.exitCode = await main()
+if (job === undefined) await runAll()
+else process.send!(await runHere())

@@ -1,71 +1,61 @@
-// The command line and the result of the simulations that draw everything from their seed: --seeds A..B | --seed N [--trace].
-// The simulations with operators also take --slip NAME, which makes that slip the only one, and --slip none (operators/slips.ts).
-import { parseArgs } from 'node:util'
-import type { SimWorld } from '../src/env/virtual/world.ts'
-import { add, type Sum } from './summary.ts'
+// Runs seeds of any simulator, and prints each failure with the command that replays it.
+import { add, type SeedOptions, type SeedResult, type Sum } from './result.ts'
 
-/** Number of log lines of each host in the report of a failure. */
-const LINES = 15
-
-export interface SeedOptions {
-  readonly trace?: (line: string) => void
-  readonly slip?: string | undefined
+export interface Simulator {
+  readonly about: string
+  /** The command line options that it takes beside those of all simulators. */
+  readonly options: readonly string[]
+  run(seed: number, options: SeedOptions): Promise<SeedResult>
+  skips?(seed: number, options: SeedOptions): boolean
 }
 
-export interface SeedResult {
-  readonly hash: string
-  readonly counts: Readonly<Record<string, number>>
-  /** Undefined: all promises held. */
-  readonly failure: string | undefined
+export interface RunOptions extends SeedOptions {
+  /** The command that runs this simulator with these options, without a seed. */
+  readonly command: string
+  /** The first seed runs twice, and then one in this many. 0: none. */
+  readonly twice: number
+  /** Stops at the first failure, and does not shrink it. */
+  readonly bail: boolean
+  readonly print: (text: string) => void
 }
 
-export function resultOf(
-  world: SimWorld,
-  { thrown, hosts, counts }: { readonly thrown: unknown; readonly hosts: readonly string[]; readonly counts: SeedResult['counts'] },
-): SeedResult {
-  const error = thrown ?? world.failures[0]?.error
-  const lines = hosts.flatMap(name =>
-    world
-      .host(name)
-      .lines.slice(-LINES)
-      .map(line => `${name} ${line.trimEnd()}`),
-  )
-  const failure = error === undefined ? undefined : [error instanceof Error ? error.stack : String(error), ...lines].join('\n')
-  return { hash: world.trace.hash, counts, failure }
+export interface Totals {
+  readonly counts: Sum
+  readonly failed: number[]
 }
 
-/**
- * Runs the seeds that the command line names. The last line that it prints is a summary.
- * @param script  the name in package.json
- * @returns the exit code
- */
-export async function runSeeds(script: string, simulate: (seed: number, options: SeedOptions) => Promise<SeedResult>): Promise<number> {
-  const { values } = parseArgs({
-    options: {
-      seeds: { type: 'string', default: '1..20' },
-      seed: { type: 'string' },
-      trace: { type: 'boolean', default: false },
-      slip: { type: 'string' },
-      bail: { type: 'boolean', default: false },
-    },
-  })
-  const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(values.seed === undefined ? values.seeds : `${values.seed}..${values.seed}`) ?? []
-  if (first === undefined || last === undefined) throw new Error('--seeds takes A..B')
-
-  const { slip } = values
-  const sum: Sum = {}
+export async function runSeeds(simulator: Simulator, seeds: Iterable<number>, options: RunOptions): Promise<Totals> {
+  const { trace, ...untraced } = options
+  const mayShrink = trace === undefined && !options.bail && options.onlyFaults === undefined
+  const counts = { seeds: 0, 'of them twice': 0 }
   const failed: number[] = []
-  for (let seed = Number(first); seed <= Number(last); seed++) {
-    const { counts, failure } = await simulate(seed, { slip, ...(values.trace && { trace: line => console.log(line) }) })
-    add(sum, { seeds: 1, ...counts })
-    if (failure === undefined) continue
+  for (const seed of seeds) {
+    if (simulator.skips?.(seed, options)) continue
+    const replay = `replay: ${options.command} --seed ${seed} --trace`
+    const run = (o: SeedOptions) =>
+      simulator.run(seed, o).catch(cause => Promise.reject(new Error(`the simulator crashed; ${replay}`, { cause })))
+    const result = await run(options)
+    const isTwice = options.twice > 0 && counts.seeds % options.twice === 0
+    const { hash } = isTwice ? await run(untraced) : result
+    add(counts, { seeds: 1, 'of them twice': Number(isTwice), ...result.counts })
+    const reasons = result.failure === undefined ? [] : [result.failure]
+    if (hash !== result.hash) reasons.push(`the second run had other events: hash ${result.hash}, then ${hash}`)
+    if (reasons.length === 0) continue
     failed.push(seed)
-    console.log(
-      `seed ${seed} failed: ${failure}\n  replay: npm run ${script} -- --seed ${seed}${slip === undefined ? '' : ` --slip ${slip}`} --trace`,
+    options.print(report(`seed ${seed} failed:`, ...reasons, replay))
+    if (options.bail) break
+    const needed = mayShrink ? await result.shrink?.() : undefined
+    if (needed === undefined) continue
+    const faults = [...needed].map(([number, fault]) => `${number}: ${fault}`)
+    options.print(
+      report(
+        `seed ${seed} needs ${needed.size} of its faults:`,
+        ...faults,
+        `${replay} --only-faults ${[...needed.keys()].join() || 'none'}`,
+      ),
     )
-    if (values.bail) break
   }
-  const facts = Object.entries(sum).map(([name, count]) => `${count} ${name}`)
-  console.log(`${facts.join(', ')}; ${failed.length === 0 ? 'all good' : `${failed.length} FAILED: ${failed.join(' ')}`}`)
-  return failed.length === 0 ? 0 : 1
+  return { counts, failed }
 }
+
+const report = (...parts: string[]): string => parts.join('\n').replaceAll('\n', '\n  ')

@@ -33,6 +33,7 @@ import { LivenessPhase } from './liveness/phase.ts'
 import { observe } from './observer.ts'
 import { OverloadPhase } from './overload/phase.ts'
 import { BUSY_MAINTENANCE, type GroupPlan, type Plan } from './plan.ts'
+import type { SeedOptions } from './result.ts'
 import { Transactions } from './transactions/transactions.ts'
 import { type Calm, type Counts, consume, produce, readAll, readDamaged, type Stage } from './workloads.ts'
 
@@ -74,12 +75,7 @@ export interface SimulationResult {
   readonly lines: readonly string[]
 }
 
-export interface SimulationOptions {
-  /** Receives each event as a line of text. */
-  readonly trace?: (line: string) => void
-  /** Called when the world has been created. Promises that reject without a handler should be added to its failures. */
-  readonly onWorld?: (world: SimWorld) => void
-}
+export type SimulationOptions = Pick<SeedOptions, 'trace' | 'onWorld'>
 
 /** @param plan  the plan of the seed, from a function such as `clusterPlanOf`, or a changed one */
 export async function simulate(seed: number, plan: Plan, options: SimulationOptions = {}): Promise<SimulationResult> {
@@ -164,7 +160,7 @@ class Simulation {
   readonly #invariants: ClusterInvariants
   readonly #damages: Damages
   readonly #troubles: ClusterTroubles
-  /** Releases from which a starting node gets one. */
+  /** A node that starts runs one of these releases. */
   #releases: readonly Release[]
   readonly #actors = new Map<string, Promise<void>>()
   #running = true
@@ -435,7 +431,7 @@ class Simulation {
     }
   }
 
-  /** Also waits for the term of demotions, which `DemotionRules` limits. */
+  /** Also waits until demotions have ended; `DemotionRules` limits that time. */
   async #allInSync(env: Env, when = ''): Promise<void> {
     await this.#inSyncButDemoted(env, when)
     while (this.demotions.demoted.length > 0) {
@@ -472,7 +468,7 @@ class Simulation {
   }
 }
 
-/** No consumer may stand still for much longer than its group takes to remove a dead member and to wait for all others. */
+/** No consumer may stall for much longer than its group takes to remove a dead member and to wait for all others. */
 function groupsTimeoutMs(groups: readonly GroupPlan[]): number {
   return PROGRESS_MS + Math.max(0, ...groups.flatMap(({ members }) => members.map(each => each.sessionTimeoutMs + each.rebalanceTimeoutMs)))
 }

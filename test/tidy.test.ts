@@ -127,8 +127,8 @@ const USERS_OF_CLIENT = /^(fuzz|src\/(index|products|archive\/restore))\b/
 const DOORS = /^src\/env\/[a-z-]+\.ts$/
 const MAY_CHOOSE_DOORS = /^src\/(index|products\/(local-cluster|learn|simulation|kafkajs|chaos|testing))$/
 
-/** Code that touches the real world: the real doors, the sandbox that stands in for Node, local clusters and the command line. */
-const TOUCHES_THE_WORLD = /^(src\/env\/real|src\/products\/(simulation\/sandbox|local-cluster)|bin)\//
+/** Code that touches the real world: the real doors, the sandbox that stands in for Node, local clusters and the command lines. */
+const TOUCHES_THE_WORLD = /^(src\/env\/real|src\/products\/(simulation\/sandbox|local-cluster)|bin)\/|^fuzz\/main\.ts$/
 
 function partOf(path: string): string | undefined {
   if (path === 'src/index.ts') return 'src/index'
@@ -156,6 +156,7 @@ describe('imports', () => {
       const from = partOf(path)
       if (from === undefined) wrong.push(`${path} belongs to no part`)
       for (const { target } of importsOf(path)) {
+        if (target.startsWith('test/')) wrong.push(`${path} imports ${target}: tests stand above all parts`)
         if (!/^(src|bin|fuzz)\//.test(target)) continue
         const to = partOf(target)
         if (from === undefined || to === undefined || to === from) continue
@@ -316,13 +317,11 @@ describe('the world outside', () => {
     [/\bcrypto\s*\.\s*(random|getRandomValues|subtle)/, 'crypto'],
     [/\b(gzip|gunzip|deflate|inflate|brotliCompress|brotliDecompress|zstdCompress|zstdDecompress)\s*\(/, 'asynchronous zlib'],
   ]
-  // The simulator's command line is a program of its own; the console's and the CLI's processes are programs too.
-  const programs = new Set(['fuzz/main.ts', 'fuzz/raft/main.ts'])
 
   test.each(bans)('%s is used nowhere outside the real doors (%s)', (pattern, _what) => {
     const wrong: string[] = []
     for (const path of sources) {
-      if (TOUCHES_THE_WORLD.test(path) || path.startsWith(BROWSER) || programs.has(path)) continue
+      if (TOUCHES_THE_WORLD.test(path) || path.startsWith(BROWSER)) continue
       codeOf(path)
         .split('\n')
         .forEach((line, index) => {

@@ -138,7 +138,7 @@ export class Shop {
     await this.#configure(kafka)
   }
 
-  /** Stops the clients of a healthy cluster when their work is done. @returns the broken promises */
+  /** Stops the clients of a healthy cluster when their work is done. @returns the violated guarantees */
   async finish(shift: Shift): Promise<string[]> {
     const { kafka, bank } = shift
     const pause = (ms: number): Promise<void> => sleep(this.#office.clock, ms)

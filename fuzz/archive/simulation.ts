@@ -1,5 +1,5 @@
 // Plays story.ts for one seed on simulated hosts. The seed draws the number of nodes of each cluster, encryption, tiered storage, the
-// interval of the archive and how long it keeps things. Three of four clusters have faults of their nodes and of their store; the others
+// interval of the archive and how long it keeps backups. Three of four clusters have faults of their nodes and of their store; the others
 // show that a healthy archive is at most one interval behind.
 // Most seeds have one disaster instead of three, and an operator who makes a slip in each of the two clusters (../operators/slips.ts).
 import { manifestNamesOf } from '../../src/archive/format/manifests.ts'
@@ -24,7 +24,7 @@ import { Mounts } from '../operators/mounts.ts'
 import { Operator } from '../operators/operator.ts'
 import { SlipPlan } from '../operators/slips.ts'
 import { BUSY_MAINTENANCE } from '../plan.ts'
-import { resultOf, type SeedOptions, type SeedResult } from '../seeds.ts'
+import { resultOf, type SeedOptions, type SeedResult } from '../result.ts'
 import { Shop } from './shop.ts'
 import { playStory, type ServingCluster, type Site } from './story.ts'
 
@@ -45,6 +45,7 @@ const RESTORE_ATTEMPTS = 20
 export async function simulateArchive(seed: number, options: SeedOptions = {}): Promise<SeedResult> {
   const world = new SimWorld(seed)
   world.trace.sink = options.trace
+  options.onWorld?.(world)
   const slips = new SlipPlan(world, options.slip)
   const random = world.stream('shop')
   const logs = { maxBurst: 3, maxValueBytes: 400, segmentBytes: random.pick([2048, 8192, 65_536]), isTiered: random.chance(0.4) }
@@ -54,7 +55,7 @@ export async function simulateArchive(seed: number, options: SeedOptions = {}): 
   const play = async (): Promise<void> => {
     await site.prepare()
     const broken = await playStory(site, shop, slips.hasSlips ? 1 : DISASTERS)
-    if (broken.length > 0) throw new Error(`${broken.length} broken promises:\n${broken.slice(0, 10).join('\n')}`)
+    if (broken.length > 0) throw new Error(`${broken.length} violated guarantees:\n${broken.slice(0, 10).join('\n')}`)
     await site.end()
   }
   const thrown = await world.run(() => Promise.race([site.failed, play()]), { maxMs: MAX_MS }).catch((error: unknown) => error)

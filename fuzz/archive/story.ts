@@ -31,7 +31,7 @@ export interface Site {
 const POLL_MS = 500
 const LAST_SHIFT_MS = 1000
 
-/** @returns the broken promises. The last cluster still runs */
+/** @returns the violated guarantees. The last cluster still runs */
 export async function playStory(site: Site, shop: Shop, disasterCount: number): Promise<string[]> {
   const { clock } = site.office
   let cluster = await site.start()

@@ -1,6 +1,6 @@
 // Simulates three nodes with disk budgets of different size for one seed: a load of several times the budgets, groups that come, go and
 // reset, DeleteRecords, and a topic that nobody reads. Two of three seeds have faults: nodes are killed and cut off, and leaders die in the
-// moment in which they have moved the start of a log. A third of the seeds have separate controllers. judge.ts has the promises.
+// moment in which they have moved the start of a log. A third of the seeds have separate controllers. judge.ts has the guarantees.
 import { Kafka } from '../../src/client/kafka.ts'
 import { sleep } from '../../src/env/env.ts'
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
@@ -9,13 +9,13 @@ import { SimulatedCluster } from '../../src/products/simulation/cluster/cluster.
 import { CLIENT_PORT, type ClusterNode, hostOf } from '../../src/products/simulation/cluster/node.ts'
 import { drawControllers } from '../cluster/cluster-plan.ts'
 import { BUSY_MAINTENANCE } from '../plan.ts'
-import { resultOf, type SeedOptions, type SeedResult } from '../seeds.ts'
+import { resultOf, type SeedOptions, type SeedResult } from '../result.ts'
 import { commit, deleteRecords, produce, READER, readAll, type Scene, wander } from './clients.ts'
 import { BudgetJudge, nameOf, replicasOf } from './judge.ts'
 
 const IDS = [1, 2, 3]
 const RUN_MS = 30_000
-/** After the last fault, all clients must finish and all copies be equal within this time. */
+/** After the last fault, all clients must finish and all replicas be equal within this time. */
 const HEAL_MS = 90_000
 const POLL_MS = 50
 const PROPERTIES = { 'message.max.bytes': '8192', 'offsets.topic.replication.factor': '3', 'min.insync.replicas': '2' }
@@ -27,6 +27,7 @@ const TOPICS = [
 export async function simulateBudget(seed: number, o: SeedOptions = {}): Promise<SeedResult> {
   const world = new SimWorld(seed)
   world.trace.sink = o.trace
+  o.onWorld?.(world)
   const simulation = new BudgetSimulation(world, { hasFaults: seed % 3 !== 0 })
   const thrown = await world.run(() => simulation.run(), { maxMs: RUN_MS + HEAL_MS }).catch((error: unknown) => error)
   world.afterEvent = undefined
@@ -52,7 +53,7 @@ class BudgetSimulation {
   readonly #hasFaults: boolean
   readonly #failed: Promise<never>
   #fail!: (error: unknown) => void
-  /** shortening: the next node that moves a start is killed. */
+  /** shortening: the next node that moves a log start offset is killed. */
   #phase: 'running' | 'shortening' | 'ending' = 'running'
 
   constructor(world: SimWorld, { hasFaults }: { readonly hasFaults: boolean }) {

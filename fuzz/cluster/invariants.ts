@@ -183,7 +183,7 @@ export class ClusterInvariants {
   #compare(leading: ClusterNode, replica: LocalReplica, endOffset: number): void {
     const { topic, topicId, partition, log } = replica
     const state = this.#newest?.topicsById.get(topicId)?.partitions[partition]
-    // Skips a former leader: another in-sync set agreed to the high watermark that it still shows.
+    // Skips a former leader: another ISR agreed to the high watermark that it still shows.
     if (state === undefined || state.leaderEpoch !== replica.leader!.leaderEpoch || this.#compacts(topic)) return
     const batches = storedBatches(diskOf(leading), topic, partition)
     if (batches === undefined) return

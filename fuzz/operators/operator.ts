@@ -14,7 +14,7 @@ import type { SimulatedCluster } from '../../src/products/simulation/cluster/clu
 import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
 import type { LocalReplica } from '../../src/replication/local-replica.ts'
 import { nameOf, replicasOf } from '../budget/judge.ts'
-import { add, type Sum } from '../summary.ts'
+import { add, type Sum } from '../result.ts'
 import type { Mounts } from './mounts.ts'
 import { type Acknowledged, Receipts, withClient } from './receipts.ts'
 import { alarmsIn, isIn, type Stretch, statusOf } from './status.ts'
@@ -120,7 +120,7 @@ export class Operator {
     return this.until('the nodes start', () => nodes.flatMap(({ name, serves }) => (serves ? [] : `${name} is down`)).join())
   }
 
-  /** Lets time pass: often so much that the archive cleans up. The time of a single node is cheaper. */
+  /** Lets time pass: often so much that the archive cleans up. A single node is cheaper to simulate. */
   linger({ longChance } = { longChance: 0.5 }): Promise<void> {
     const longMs = Math.min(this.nodes.length === 1 ? 20_000 : 8000, 4 * this.place.retentionMs + 2 * this.place.intervalMs)
     return this.pause(this.random.chance(longChance) ? longMs : this.random.between(0, longMs / 3))

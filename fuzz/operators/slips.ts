@@ -1,4 +1,4 @@
-// The slips of an operator, for `sim:archive` and `sim:tiered`. Each one goes the same way:
+// The slips of an operator, for the simulators `archive` and `tiered`. Each one goes the same way:
 // 1. The cluster is healthy, its status is quiet, and the operator writes receipts (receipts.ts).
 // 2. The operator makes the slip, and corrects it if that is possible. The slip judges what must hold meanwhile.
 // 3. The operator follows the advice of the status (advice.ts). Then the status must be quiet, the newest restore point intact, and every
@@ -56,7 +56,7 @@ export class SlipPlan {
     this.hasSlips = only === undefined ? this.#random.chance(0.8) : only !== 'none'
   }
 
-  /** Returns those of the counts with which a slip is possible. */
+  /** Returns the numbers of nodes with which a slip is possible. */
   nodeCounts(counts: readonly number[]): readonly number[] {
     return this.hasSlips ? counts.filter(count => this.#names.some(name => fits(SLIPS[name], count))) : counts
   }
@@ -92,7 +92,7 @@ async function play(operator: Operator, name: SlipName): Promise<void> {
 
 async function recover(operator: Operator, { loses, looksOlder }: Slip): Promise<void> {
   await followAdvice(operator, { handOverAt: looksOlder ? FOREIGN_ARCHIVE : loses === 'the newest state' ? ANOTHER_COPY : undefined })
-  // A clean-up may delete what the slip has left unnamed. The last restore finds that out, since nodes read from their caches.
+  // A clean-up may delete objects that no manifest names after the slip. Only the last restore shows that: nodes read from caches.
   await operator.linger()
   await operator.stopWriting()
   await followAdvice(operator, { handOverAt: undefined })

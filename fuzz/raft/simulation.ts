@@ -21,11 +21,8 @@ import { isStalled, outlastStalls } from './stalls.ts'
 export interface RaftSimulationResult {
   readonly failure: Error | undefined
   readonly hash: string
-  readonly virtualMs: number
   readonly events: number
   readonly counts: Checks['counts']
-  /** Time from the end of the faults until all nodes had the entries that were proposed then. */
-  readonly recoveryMs: number
 }
 
 export function simulateRaft(
@@ -39,8 +36,8 @@ export function simulateRaft(
   } catch (error) {
     failure = error as Error
   }
-  const { checks, trace, now, events, recoveryMs } = world
-  return { failure, hash: trace.hash, virtualMs: now, events, counts: checks.counts, recoveryMs }
+  const { checks, trace, events } = world
+  return { failure, hash: trace.hash, events, counts: checks.counts }
 }
 
 /** Share of seeds with gossip, and time between two hints. */
@@ -57,7 +54,6 @@ class World implements Surroundings {
   readonly trace = new Trace()
   now = 0
   events = 0
-  recoveryMs = 0
   isHealed = false
   postponesSnapshots = false
   readonly #random: SeededRandom
@@ -124,7 +120,7 @@ class World implements Surroundings {
     LAST_PHASES[plan.variant](world)
   }
 
-  // ------------------------------------------------------------------------------------------------------- what nodes ask for
+  // -------------------------------------------------------------------------------------------------------- requests of nodes
 
   witnessOf({ nodeId, directoryId }: Voter): Witness | undefined {
     if (this.#directoryOf(nodeId) !== directoryId) return undefined
@@ -434,9 +430,9 @@ class World implements Surroundings {
       )
     })
     this.postponesSnapshots = false
-    this.recoveryMs = this.now - healedAt
+    const recoveryMs = this.now - healedAt
     const { elections } = this.checks.counts
-    this.#runUntil(() => this.now > healedAt + this.recoveryMs + 3 * fetchTimeoutMs)
+    this.#runUntil(() => this.now > healedAt + recoveryMs + 3 * fetchTimeoutMs)
     if (this.checks.counts.elections !== elections) throw new Broken('an election in a healthy quorum')
   }
 

@@ -16,7 +16,7 @@ import { Mounts } from '../operators/mounts.ts'
 import { Operator } from '../operators/operator.ts'
 import { SlipPlan } from '../operators/slips.ts'
 import { BUSY_MAINTENANCE } from '../plan.ts'
-import { resultOf, type SeedOptions, type SeedResult } from '../seeds.ts'
+import { resultOf, type SeedOptions, type SeedResult } from '../result.ts'
 import {
   browse,
   deleteRecords,
@@ -62,6 +62,7 @@ const STORE_FAULTS: readonly Partial<StoreFaults>[] = [
 export async function simulateTiered(seed: number, options: SeedOptions = {}): Promise<SeedResult> {
   const world = new SimWorld(seed)
   world.trace.sink = options.trace
+  options.onWorld?.(world)
   const slips = new SlipPlan(world, options.slip)
   const simulation = new TieredSimulation(world, { hasBudgets: seed % 2 === 0, slips })
   const maxMs = HEAL_MS + (slips.hasSlips ? SLIPS_MS : RUN_MS)

@@ -3,7 +3,7 @@ import { simulateArchive } from '../../fuzz/archive/simulation.ts'
 import { SLIPS } from '../../fuzz/operators/slips.ts'
 import { simulateTiered } from '../../fuzz/tiered/simulation.ts'
 
-/** This seed of sim:tiered has a single node unless the slip needs more, so it is cheap. */
+/** This seed of the simulator `tiered` has a single node unless the slip needs more, so it is cheap. */
 const SINGLE_NODE = 2
 
 test.each(Object.keys(SLIPS))(

@@ -4,7 +4,7 @@ import { simulateRaft } from '../../../fuzz/raft/simulation.ts'
 describe('a simulated quorum', () => {
   test('keeps its guarantees and recovers, for every seed', () => {
     for (let seed = 10_001; seed <= 10_040; seed++)
-      expect(simulateRaft(seed).failure, `npm run sim:raft -- --seed ${seed} --trace`).toBeUndefined()
+      expect(simulateRaft(seed).failure, `npm run sim -- raft --seed ${seed} --trace`).toBeUndefined()
   })
 
   test.each([

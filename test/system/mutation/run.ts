@@ -7,7 +7,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { reportCounts } from '../../../build/counts.ts'
+import { COUNTS_VARIABLE, reportCounts } from '../../../build/counts.ts'
 import { ROOT } from '../../../build/root.ts'
 import { MUTANTS, type Mutant } from './mutants.ts'
 import { KAFKA_CLASS } from './planted/kafka-tests.ts'
@@ -111,8 +111,8 @@ class Copy {
   }
 
   #failingSeedIn(first: number, last: number, simulation: string, steady: readonly string[] = []): number | 'late' {
-    const [script, ...args] = SIMULATIONS[simulation]!
-    const { status, output } = this.#run(script, [...args, ...steady, '--seeds', `${first}..${last}`, '--bail'], SEEDS_MS)
+    const args = [SIMULATIONS[simulation]!, ...steady, '--seeds', `${first}..${last}`, '--twice', '0', '--bail']
+    const { status, output } = this.#run('dist/fuzz/main.js', args, SEEDS_MS)
     if (status === 0) return 0
     const seed = /^seed (\d+) failed/m.exec(output)?.[1]
     if (seed === undefined && status !== null) throw new Error(`The seeds could not be played (status ${status}):\n${output.slice(-2000)}`)
@@ -129,7 +129,7 @@ class Copy {
   }
 
   #run(script: string, args: readonly string[], timeout: number): { status: number | null; output: string } {
-    const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' }
+    const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0', [COUNTS_VARIABLE]: undefined }
     const options = { cwd: this.folder, env, encoding: 'utf8', timeout, killSignal: 'SIGKILL', maxBuffer: 1 << 28 } as const
     const { status, stdout, stderr } = spawnSync(process.execPath, [join(this.folder, script), ...args], options)
     return { status, output: stdout + stderr }

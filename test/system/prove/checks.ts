@@ -25,7 +25,6 @@ export interface Check {
   readonly lane?: 'second' | 'alone'
 }
 
-const seeds = (count: number) => `--seeds $SEED..$((SEED + ${count - 1}))`
 const harness = (name: Harness, args = '') => `node ${programOf(name)} ${args}`.trim()
 const INSTALL_CLIENTS = harness('compat', '--install --only "librdkafka,kafkajs,java 4.3.1"')
 const CHAOS_PROGRAMS = `.ci/with-tools ${harness('mistakes:chaos')}`
@@ -37,31 +36,28 @@ const MUTANT_PARTS = 5
 /** Classes at a time, by part of Kafka's tests. Those of Streams and MirrorMaker mostly wait. */
 const KAFKA_JOBS = { clients: 3, broker: 3, tools: 3, streams: 6, connect: 3, mirror: 7 }
 
-function simulator(name: string, what: string, command: string): Check {
+function simulator(name: string, seedCount: number, what: string): Check {
   return {
     name: `sim-${name}`,
     page: 'reliability',
     lane: 'second',
     what,
-    commands: [command],
+    commands: [`node dist/fuzz/main.js ${name} --seeds $SEED..$((SEED + ${seedCount - 1})) --jobs 2 --twice 20`],
     unit: 'seeds',
     unused: ['learn', 'kafkajs'],
   }
 }
 
-const nodes = (args: string) => `node dist/test/fuzz/run.js ${args} --jobs 2 --twice 25`
-const part = (name: string, count: number) => `node dist/fuzz/${name}/main.js ${seeds(count)}`
-
 export const CHECKS: readonly Check[] = [
-  simulator('raft', 'the metadata quorum: lost, duplicated and late messages, crashes, lost disks', `${part('raft', 2000)} --twice 20`),
-  simulator('node', 'one simulated node: power cuts, I/O errors, flipped bits', nodes(seeds(200))),
-  simulator('cluster', 'simulated clusters: the same, with network faults, moves and upgrades', nodes(`--cluster ${seeds(600)}`)),
-  simulator('limping', 'simulated slow disks and lossy links', nodes(`--limping ${seeds(50)}`)),
-  simulator('overload', 'simulated nodes that are short of CPU time', nodes(`--overload ${seeds(50)}`)),
-  simulator('liveness', 'simulated faults that never end, and a slow majority', nodes(`--liveness ${seeds(300)}`)),
-  simulator('budget', 'simulated disk budgets', part('budget', 10)),
-  simulator('archive', 'simulated restores from a faulty store', part('archive', 20)),
-  simulator('tiered', 'simulated tiered storage', part('tiered', 20)),
+  simulator('raft', 2000, 'the metadata quorum: lost, duplicated and late messages, crashes, lost disks'),
+  simulator('node', 200, 'one simulated node: power cuts, I/O errors, flipped bits'),
+  simulator('cluster', 600, 'simulated clusters: the same, with network faults, moves and upgrades'),
+  simulator('limping', 50, 'simulated slow disks and lossy links'),
+  simulator('overload', 50, 'simulated nodes that are short of CPU time'),
+  simulator('liveness', 300, 'simulated faults that never end, and a slow majority'),
+  simulator('budget', 60, 'simulated disk budgets'),
+  simulator('archive', 60, 'simulated restores from a faulty store'),
+  simulator('tiered', 60, 'simulated tiered storage'),
   {
     name: 'crash',
     page: 'reliability',
