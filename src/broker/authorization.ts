@@ -89,8 +89,8 @@ export function splitRefusedResources<R extends ConfigResource>(context: Permiss
 
 /**
  * Splits the parts of a request (topics, for example) into allowed parts and error responses.
- * The controller checks no ACLs, so a denied part must never be forwarded to it. That includes a duplicate, which the controller would
- * reject: a later filter may remove the other occurrence, and the denied part would then be valid.
+ * The controller checks no ACLs, so a denied part must never be forwarded, even if it looks invalid. Example: the controller rejects a
+ * topic that is named twice, but a later filter may remove one of the two entries, and the other entry would then take effect.
  * @param refusalOf  returns the error response for a part, or undefined if the part is allowed
  */
 export function splitRefused<T, R>(parts: readonly T[], refusalOf: (part: T) => R | undefined): { allowed: T[]; refused: R[] } {

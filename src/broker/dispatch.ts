@@ -226,7 +226,7 @@ export class Dispatcher {
       this.#stop(error, request)
       return
     }
-    // Nothing refers to the frame, which may have 100 MB. Its memory is released now, not at the next garbage collection.
+    // The rejected request's buffer may be as large as 100 MB, so release it now instead of waiting for garbage collection.
     request.bufferRef?.release()
     request.close(error.message, error.advice)
   }
@@ -328,7 +328,7 @@ interface PendingRequest {
   readonly request: IncomingRequest
   readonly handler: Handler
   readonly header: RequestHeader
-  /** Decoded by the codec of `handler.api`. */
+  /** The request body, decoded by the codec of `handler.api`. Its type is `never`, so that it can be passed to any handler. */
   readonly body: never
   readonly context: Context
 }

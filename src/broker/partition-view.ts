@@ -48,10 +48,10 @@ export function isLedElsewhere({ replicas }: Broker, topic: TopicImage | undefin
  */
 export function disconnectIfStale({ replicas, config }: Broker, context: RequestContext): void {
   const { software, refusedBatches } = context.session
-  // Our own client tries other brokers by itself.
+  // Ottla's own client switches to another broker without being disconnected.
   if (software?.name === CLIENT_SOFTWARE.clientSoftwareName) return
-  // A long-expired lease disconnects only producers whose batches were refused. If the controller is down, the leases of all brokers
-  // expire, so consumers and tools would gain nothing by switching brokers.
+  // A long-expired leadership lease suggests that this broker is isolated. But the controller may be down instead, and then no other broker
+  // is better. So disconnect only producers whose batches were refused.
   const isCutOff = refusedBatches !== undefined && config['broker.demotion.enable'] && replicas.all()[0]?.isLeaseLongOver === true
   if (replicas.isOutdated || isCutOff) context.closeReason = 'this broker may have stale metadata, so the client should use another broker'
 }

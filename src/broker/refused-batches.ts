@@ -33,7 +33,7 @@ export interface RefusedBatches {
    * already in flight when the producer got the error.
    */
   laterCount: number
-  /** For a producer that the log does not know: the lowest sequence that `refusedAsFirst` has refused, and in which leader epoch. */
+  /** Set if the log has no state for this producer: the lowest base sequence refused so far, and the leader epoch of that refusal. */
   heldBack?: { readonly sequence: number; readonly leaderEpoch: number }
 }
 
@@ -68,7 +68,7 @@ export function noteRefusal(session: Session, o: BatchPlace & { readonly errorCo
   if (o.topic.length <= MAX_TOPIC_LENGTH && batch.producerId(o.b, 0) >= 0) note(session, o, o.errorCode)
 }
 
-/** Call it when a batch is in the log. Forgets the refusals up to that batch, since the producer will not resend those batches. */
+/** Call it when a batch was appended. Forgets the producer's refused batches up to that sequence, since they will not be resent. */
 export function noteStored(session: Session, o: BatchPlace): void {
   const refused = refusalsOf(session, o)
   if (refused !== undefined && distance(refused.firstSequence, batch.baseSequence(o.b, 0)) >= 0) advancePast(session, o, refused)
@@ -105,7 +105,8 @@ export function refusedAsFirst(
   const isAgain = earlier?.heldBack?.leaderEpoch === leaderEpoch && earlier.heldBack.sequence === sequence
   let refused = refusedBefore(session, o)
   if (refused === undefined && !isAgain) {
-    // The producer is not resending the missing batch. Keep refusing for a while, so that it restarts at the oldest held-back batch.
+    // The producer is not resending the missing batch. Refuse up to MAX_LATER_BATCHES more batches, so that its retry of the oldest batch
+    // refused here is stored first.
     if (earlier !== undefined && earlier.laterCount > MAX_LATER_BATCHES)
       refused = earlier.laterCount <= 2 * MAX_LATER_BATCHES ? earlier : undefined
     else if (o.isTakenOver && sequence !== 0) refused = note(session, o, NOT_LEADER_OR_FOLLOWER)
@@ -117,8 +118,9 @@ export function refusedAsFirst(
 }
 
 /**
- * Handles a sequence gap that no refusal on this connection explains. The previous leader may have refused the missing batch. That is
- * assumed while the producer has stored nothing under this leader or, soon after a leader change, nothing that is committed yet.
+ * Handles a sequence gap whose missing batch was not refused on this connection. The previous leader is assumed to have refused it if:
+ * - the producer has stored nothing under this leader, or
+ * - the leader changed recently, and none of the producer's batches under this leader is below the high watermark yet
  * Example: the log has sequences 0-9, and the old leader refused 10-19. The new leader gets 20-29 first. It returns NOT_LEADER_OR_FOLLOWER,
  * which is retriable, and expects sequence 10. After MAX_LATER_BATCHES batches without 10, the gap is a real sequence error.
  * @param o.epochStartOffset  the log end offset when this broker became leader
@@ -141,7 +143,7 @@ export function refusedElsewhere(
       : firstHere === undefined || firstHere.lastOffset >= takenOver.highWatermark
   if (!isNewHere) return undefined
   const missingSequence = last !== undefined && producer.epoch === batch.producerEpoch(o.b, 0) ? (last.lastSequence + 1) & SEQUENCE_MASK : 0
-  // This gap is already tracked, and `refusedBefore` has given up waiting for the missing batch.
+  // This connection has already waited for the missing batch, and the producer did not resend it. So the gap is a real sequence error.
   if (refusalsOf(session, o)?.firstSequence === missingSequence) return undefined
   const refused = note(session, o, NOT_LEADER_OR_FOLLOWER)
   refused.firstSequence = missingSequence

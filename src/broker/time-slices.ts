@@ -6,16 +6,16 @@ import type { ServerConnection } from '../net/kafka/server.ts'
 import { ProtocolError } from '../protocol/errors.ts'
 
 const SLICE_MS = 2
-/** Maximum number of elements per slice. Simulations depend on this limit, because their clock does not advance during work. */
+/** Maximum number of list elements per time slice. In simulations only this limit ends a slice, since work takes no simulated time. */
 const SLICE_ELEMENTS = 2048
-/** The clock is read once per this many elements. */
+/** To keep `isOver` cheap, it reads the clock only once per this many list elements. */
 const ELEMENTS_PER_CHECK = 16
 
 /** Splits the work of one request into time slices, and yields to other requests between them. */
 export class TimeSlices {
   readonly #clock: Clock
   readonly #connection: Pick<ServerConnection, 'rest'>
-  /** True while a slice is being timed. Reset on each event loop turn, so that time spent waiting does not count as work. */
+  /** True while a time slice is being measured. Reset on each event loop turn, so that time spent waiting does not count as work. */
   #isRunning = false
   #startedAt = 0
   #elements = 0
@@ -27,7 +27,7 @@ export class TimeSlices {
     this.#connection = connection
   }
 
-  /** Whether the request has taken more than one slice. */
+  /** Whether the request has used up a time slice, and so had to yield to other requests. */
   get wasLong(): boolean {
     return this.#wasLong
   }
@@ -72,7 +72,7 @@ export class TimeSlices {
     }
   }
 
-  /** Like `list.map`, in slices. */
+  /** Like `list.map`, but yields to other requests whenever a time slice is used up. */
   async map<T, R>(list: readonly T[], make: (item: T) => R): Promise<R[]> {
     const made: R[] = new Array(list.length)
     for (let i = 0; i < list.length; i++) {

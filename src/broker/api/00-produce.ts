@@ -74,11 +74,11 @@ interface Appended {
   readonly batch: Buffer
   readonly replica: LocalReplica
   readonly entry: PartitionResponse
-  /** The batch is acknowledged when the leader's `ackableOffset` (acks=1) or the high watermark (acks=all) reaches this offset. */
+  /** The batch is acknowledged when the leader's own durable end offset (acks=1) or the high watermark (acks=all) reaches this offset. */
   readonly requiredOffset: number
 }
 
-/** A request's batches may decompress to a multiple of their size plus this many bytes. Only its last batch may exceed the limit. */
+/** A request may decompress to a multiple of its compressed size plus this many bytes. Only its last batch may exceed that limit. */
 const UNPACKED_PER_REQUEST_BYTES = 8 * 1024 * 1024
 /** How long after a leader change clients may still send to the old leader. They refresh their metadata every five minutes. */
 const TAKEOVER_MS = 300_000
@@ -126,7 +126,7 @@ function verifyAndAppend(broker: Broker, request: AdmittedProduce, context: Requ
         : await verifyAll(broker, broker.transactions!, { transactionalId, version: context.version, batches })
     const dueMs = broker.env.clock.now() + TIME.spaceInBudget.size
     while (needsSpace(broker, request)) await broker.grants.changed(dueMs)
-    // Wrap the result in an object, so that `turn` resolves after the append and does not wait for the acknowledgement.
+    // `appendAll` may return a promise of the acknowledgements. Wrapping it keeps `turn`, and so the next request, from waiting for them.
     const wrapped: { readonly result: PendingResult } = { result: appendAll(broker, request, context, verified) }
     for (const [replica, { verification }] of verified) replica.endVerification(verification)
     return wrapped
@@ -178,7 +178,7 @@ function beginsTransaction({ log: { producers } }: LocalReplica, b: Buffer): boo
   if (!batch.isTransactional(b, 0) || batch.isControl(b, 0)) return false
   const it = readProducerBatch(b, 0)
   if (it?.type !== 'data' || producers.hasOpenTransaction(it.producerId, it.producerEpoch)) return false
-  // A batch with a stale epoch, or a duplicate, needs no verification: the log rejects or deduplicates it by itself.
+  // A batch with a stale epoch, or a duplicate, is never appended, so the transaction coordinator need not verify it.
   const producer = producers.producers.get(it.producerId)
   return (producer === undefined || it.producerEpoch >= producer.epoch) && producers.findDuplicate(it) === undefined
 }
@@ -329,7 +329,7 @@ function wouldBeFirst({ log }: LocalReplica, b: Buffer): boolean {
 }
 
 function missingBeforeFirst(broker: Broker, replica: LocalReplica, one: PartitionAppend, place: BatchPlace): RefusedBatches | undefined {
-  // With acks=0 the producer never retries, so its batch must not be refused as a precaution.
+  // A new leader may refuse an unknown producer's batch, to see at which sequence the retry starts. With acks=0 there is no retry.
   const takenOver = one.acks !== 0 && isTakenOver(broker, replica)
   return refusedAsFirst(one.context.session, { ...place, leaderEpoch: replica.leaderEpoch, isTakenOver: takenOver })
 }
@@ -407,7 +407,7 @@ function acknowledged(
         else if (acks === -1 && replica.leader!.highWatermark < requiredOffset) fail(entry, REQUEST_TIMED_OUT)
         else if (acks === -1 && !replica.hasMinIsr) fail(entry, NOT_ENOUGH_REPLICAS_AFTER_APPEND)
         if (errorCode === NOT_LEADER_OR_FOLLOWER) setCurrentLeader(entry, topic, leadersElsewhere)
-        // The batch may be truncated after a full disk or a leader change. Remember the error, since later batches would then leave a gap.
+        // A full disk or a leader change may remove this batch from the log. Remember its error, so that later batches are refused too.
         const { index, errorCode: sentCode = NONE } = entry
         if (isRetriable(sentCode)) noteRefusal(session, { topic: topicKey, index, b, errorCode: sentCode })
       },
@@ -432,7 +432,7 @@ function acknowledged(
     appended.forEach(({ replica, requiredOffset }, slot) => {
       const waits = acks === -1 ? replica.highWatermarkWaits : replica.ackableWaits
       waits.add(requiredOffset, pending, slot)
-      // A retry of a stored batch can get here after the lease has expired, so it has missed the `leaseEnded` notification.
+      // Waiting batches are notified when the leadership lease expires. A resent batch may start waiting after that, so notify it now.
       if (acks === -1 && replica.isLeaseOver) pending.leaseEnded(slot)
     })
   })

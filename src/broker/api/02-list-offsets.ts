@@ -194,7 +194,8 @@ function offsetFor(
     case EARLIEST_PENDING_UPLOAD:
       return log.config.tiering === undefined ? NOT_FOUND : at(log, log.tiers.copiedOffset)
     default: {
-      // Check now whether the high watermark is up to date. It may advance during the search, which stops at the current `endOffset`.
+      // "No such record" is reliable only if the search ends at an up-to-date high watermark. A new leader's high watermark may catch up
+      // during the search, so check it first.
       const isComplete = knowsLatest(replica.leader!)
       return search(log, timestamp, endOffset).then(async found => {
         if (found !== undefined || !isComplete) return found ?? unavailable

@@ -59,7 +59,7 @@ function refusalOf({ config, image }: AdminNode, context: RequestContext): (targ
   if (context.maySilently('DELETE', 'CLUSTER')) return () => undefined
   return ({ name, topicId }) => {
     const byId = topicId !== ZERO_UUID
-    // The controller refuses a target with both a name and an id, or with neither.
+    // A topic with both a name and an id, or with neither, needs no ACL check, because the controller rejects it.
     if (byId === (name !== null)) return undefined
     const known = name ?? image.topicsById.get(topicId)?.name
     const mayDescribe = known !== undefined && context.may('DESCRIBE', 'TOPIC', known)

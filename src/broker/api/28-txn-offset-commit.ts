@@ -90,7 +90,7 @@ async function verifyTransaction(
   const verifyOnly = context.version < FIRST_VERSION_THAT_ADDS
   const errors = await transactions!.addPartitions({ transactionalId, ...producer, verifyOnly, topics })
   const errorCode = errors.get(`${OFFSETS_TOPIC}:${partition}`) ?? NONE
-  // These errors concern the transaction coordinator. NOT_COORDINATOR would make the client look for a new group coordinator.
+  // Do not pass on these errors of the transaction coordinator: the client would take them for errors of its group coordinator or topics.
   if (errorCode === NOT_COORDINATOR || errorCode === UNKNOWN_TOPIC_OR_PARTITION) return COORDINATOR_NOT_AVAILABLE
   if (errorCode === PRODUCER_FENCED) return INVALID_PRODUCER_EPOCH
   if (errorCode === CONCURRENT_TRANSACTIONS && verifyOnly) return COORDINATOR_LOAD_IN_PROGRESS

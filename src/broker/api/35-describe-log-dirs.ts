@@ -4,7 +4,7 @@
 // - topics null: all logs; an empty list: only the directory itself
 // - a requested partition without a log on this node is left out
 // - while the disk hangs, the free space is the last one that was measured
-// - only in Ottla: a client can ask for a report on the node
+// - only in Ottla: a client can ask for the node's status (releases, certificate expiry, disk budget, archive, voters)
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { NONE } from '../../protocol/errors.ts'
 import type { RequestOf } from '../../protocol/schema.ts'

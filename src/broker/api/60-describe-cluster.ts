@@ -59,7 +59,7 @@ export function describeControllers(find: FindControllers): AdminHandler {
         errorCode: NONE,
         endpointType: CONTROLLERS,
         clusterId,
-        // If clients cannot reach the active controller, this one passes their requests on.
+        // If clients cannot reach the active controller, this node names itself as the controller, and forwards their requests.
         controllerId: endpoints.some(each => each.nodeId === activeId) ? activeId : nodeId,
         brokers: endpoints.map(({ nodeId: brokerId, ...address }) => ({ brokerId, ...address })),
         clusterAuthorizedOperations: authorizedClusterOperations(context, request.includeClusterAuthorizedOperations),

@@ -14,7 +14,7 @@ export const listConfigResources = handler(ListConfigResources, {
     requireOnCluster(context, 'DESCRIBE_CONFIGS')
     const { version, connection } = context
     const brokers = broker.liveEndpoints(connection.listenerName).map(({ nodeId }) => String(nodeId))
-    // Client metrics have no configs here.
+    // Ottla has no client metrics subscriptions (KIP-714), so their list is always empty.
     const names = new Map<number, readonly string[]>([[CLIENT_METRICS, []]])
     if (version > 0) {
       names.set(TOPIC_RESOURCE, [...broker.image.topics.keys()])

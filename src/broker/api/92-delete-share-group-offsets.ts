@@ -33,7 +33,7 @@ export const deleteShareGroupOffsets = handler(DeleteShareGroupOffsets, {
           ),
         refused: code => code,
       })
-    const refusal = await forget([]) // Refuses a group with members.
+    const refusal = await forget([]) // With no topics, this only checks the group: it must have no members.
     if (refusal !== NONE) return refusedChange(refusal)
     const judged = topics.map(({ topicName }) => {
       const topicId = image.topics.get(topicName)?.topicId ?? ZERO_UUID

@@ -59,7 +59,7 @@ export const BROKER_MESSAGES = {
   budgetOrder: row(15, 'control', BUDGET_REQUEST, ({ broker }, order) => handleBudgetRequest(broker, order)),
   /** With tiered storage, a follower asks for its leader's local log start offset, and the leader epochs and producer state there. */
   localStart: row(17, 'data', LOCAL_START, ({ broker }, request) => handleLocalStart(broker, request)),
-  /** A leader that cannot read remote records asks whether another replica can. */
+  /** A leader that cannot read its records in tiered storage asks whether another replica can, in order to hand over the leadership. */
   unreadable: row(18, 'control', UNREADABLE, ({ broker, archive }, request) => handleUnreadable(broker, archive, request)),
   /** After a split brain of the metadata quorum, a replica from the losing side offers the leader the records that only it has. */
   offeredRecords: row(20, 'data', OFFERED_RECORDS, ({ broker }, offer) => handleOffer(broker, offer)),

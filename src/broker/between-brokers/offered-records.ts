@@ -14,11 +14,11 @@ const OFFER = schema('offer of records', '0', {
   fields: {
     topicId: uuid,
     partition: i32,
-    /** The response says where this leader epoch ends. */
+    /** A leader epoch of the sender's log. The response says at which offset this epoch ends in the receiver's log. */
     epoch: i32,
     /** The sender's and the receiver's logs are identical below this offset. */
     offset: i64,
-    /** Whole batches from `offset` on; may be empty. */
+    /** The offered records, as whole batches from `offset` on. May be empty. */
     records: bytes,
     /** The broker that makes the offer. */
     replicaId: i32.tag(FIRST_OWN_TAG, '0+', -1),
@@ -28,7 +28,7 @@ const RESPONSE = schema('response to an offer of records', '0', {
   flex: 0,
   fields: {
     errorCode: i16,
-    /** The log's largest epoch that is not above the one in the offer; -1: none. */
+    /** The largest leader epoch in the receiver's log that is not above the request's `epoch`; -1 if there is none. */
     epoch: i32,
     epochEndOffset: i64,
     logEndOffset: i64,
@@ -93,7 +93,7 @@ async function hasBatch({ log }: LocalReplica, records: Buffer, p: number): Prom
   const offset = batch.baseOffset(records, p)
   if (batch.lastOffset(records, p) < log.logStartOffset) return true
   if (offset >= log.logEndOffset) return false
-  if (offset >= log.writtenOffset) await log.flush().catch(() => {}) // After a failure the batch cannot be read.
+  if (offset >= log.writtenOffset) await log.flush().catch(() => {}) // If the flush fails, the read below does not return the batch.
   const bounds = { offset: Math.max(offset, log.logStartOffset), endOffset: log.logEndOffset, maxBytes: 1, minOneBatch: true }
   const own = Buffer.concat((await log.read({ ...bounds, withEmpty: true })).chunks)
   return own.length > 0 && batch.baseOffset(own, 0) === offset && batch.crc(own, 0) === batch.crc(records, p)

@@ -2,7 +2,7 @@
 // - Electing new leaders takes a few milliseconds, but a response with the old leader costs the client its retry backoff (100 ms or more).
 //   So responses that name leaders wait for the election.
 // - A client may notice a dead broker before this broker does. So leaders are pinged before a response names them (leader-checks.ts).
-// - A broker that was fenced unexpectedly stays in Metadata about as long as in Kafka. librdkafka consumers can hang for minutes if their
+// - A broker that was fenced unexpectedly stays in Metadata for ten more seconds. librdkafka consumers can hang for minutes if their
 //   coordinator disappears from the list before they have found the next one (librdkafka issues 5456 and 5511).
 import type { Env, Timer } from '../../env/env.ts'
 import type { ImageChange, MetadataImage } from '../../metadata/image/image.ts'
@@ -35,7 +35,7 @@ export class Departures {
   readonly #checks = newLeaderChecks<() => void>()
   /** Brokers whose process has exited but that are not fenced yet. The set prevents a second election wait for the same exit. */
   readonly #ended = new Set<number>()
-  /** Brokers whose partitions may still have no new leader. Each timer ends the wait for its broker. */
+  /** Dead or disconnected brokers whose partitions may still need new leaders. Each timer limits how long responses wait for that. */
   readonly #gone = new Map<number, Timer>()
   /** Connections that have a request waiting for an election. Their later requests must wait too, to stay in order. */
   readonly #heldUp = new Set<object>()
@@ -127,14 +127,14 @@ export class Departures {
 
   async #ping(brokerId: number): Promise<void> {
     const found = await this.#o.prober!.probe(brokerId, PING_TIMEOUT_MS)
-    // The ping may be the first sign of the exit: two brokers that are not voters do not always have a connection that would break.
+    // A refused connection means that the broker has exited. This may be the first sign of it, since brokers are not always connected.
     if (found === 'refused') this.ended(brokerId)
     this.#check({ type: 'pingEnded', brokerId, hasResponded: typeof found === 'object' })
   }
 
   /**
-   * Resolves when the partitions of the lost brokers have new leaders, or after the longest wait. Undefined: no need to wait.
-   * @param isNeeded  whether this request depends on a new leader. It is called only while a broker is lost
+   * Resolves when the partitions of dead or disconnected brokers have new leaders, or on a timeout. Undefined if there is no need to wait.
+   * @param isNeeded  whether this request depends on a new leader. It is called only while an election is awaited
    */
   newLeaders(isNeeded?: () => boolean): Promise<void> | undefined {
     return this.#gone.size === 0 || isNeeded?.() === false ? undefined : new Promise(resolve => this.#waiting.push(resolve))

@@ -6,13 +6,13 @@
 // - was just checked for the same client connection
 // - has a high round-trip time, or has just failed to respond to a ping
 
-/** Longest wait for the response to a ping. A request waits for at most two pings. */
+/** Timeout of a ping to a leader. A client request waits for at most two pings: the one already in flight, and the next one. */
 export const PING_TIMEOUT_MS = 200
-/** A connection waits for each leader at most once in this time. */
+/** After a leader was pinged for a client connection, that connection's responses need no new ping of it for this long. */
 const RECHECK_MS = 250
 /** After a ping fails, that broker is not pinged again for this long. */
 const PAUSE_MS = 2000
-/** Responses stop waiting for a broker's pings if the first this many on a connection all took longer than NEAR_MS. */
+/** A broker counts as distant if this many pings took longer than NEAR_MS and none was faster. Responses do not wait for its pings. */
 const PINGS_TO_JUDGE = 3
 const NEAR_MS = 20
 
@@ -30,7 +30,7 @@ interface Link<W> {
   /** Requests that arrived while a ping was in flight. They wait for the next ping. */
   next: W[]
   pausedUntil: number
-  /** Number of pings on this connection that took longer than NEAR_MS. Becomes 'near' for good once a ping is faster. */
+  /** Number of pings slower than NEAR_MS since the broker connected. One faster ping sets it to 'near', which ends the counting. */
   slowPings: number | 'near'
 }
 

@@ -1,6 +1,6 @@
 // Explains why a full disk budget cannot free any space. Pure: no I/O, no clock.
 // Every stored byte is attributed to one cause, such as unread records or an open transaction, and the largest cause is reported.
-// Exception: consumed records that are stuck in oversized segments are reported first, once they amount to `headroomBytes`.
+// Exception: a huge, partly read segment cannot be deleted. If such segments hold `headroomBytes` of consumed records, they are reported.
 import type { FullCause } from '../../limits/disk-budget-text.ts'
 import type { BudgetLog, Usage } from './plan.ts'
 import type { BudgetSettings } from './settings.ts'
@@ -8,7 +8,10 @@ import { readEndOffset } from './unread.ts'
 
 export interface Blockage<L> {
   readonly cause: FullCause
-  /** The log that contributes most to the cause. `offset` is where the blocking records end, or where the open transaction begins. */
+  /**
+   * The log with the most bytes that `cause` keeps from deletion. `offset` is the end of the oversized segment or of the aborted records,
+   * or the start of the open transaction.
+   */
   readonly at?: { readonly log: L; readonly offset: number }
 }
 

@@ -23,7 +23,10 @@ const REQUEST = schema('disk budget request', '0', {
     maxBatchBytes: i64,
     refusal: str.null(),
     deletions: arr({ topicId: uuid, partition: i32, endOffset: i64, takesUnread: bool }),
-    /** Tiered partitions whose leader should roll its segment, so that records below `endOffset` can be archived. 0.3.0 ignores this. */
+    /**
+     * Tiered partitions whose leader should roll its active segment, so that records below `endOffset` can be archived. Brokers that run
+     * Ottla 0.3.0 ignore this field.
+     */
     closings: arr({ topicId: uuid, partition: i32, endOffset: i64 }).tag(FIRST_OWN_TAG, '0+'),
   },
 })
@@ -52,7 +55,8 @@ export async function handleBudgetRequest(broker: Broker, { deletions, closings,
     if (!log.isServing || !isDeletable(log)) return []
     const deletion = requested.get(keyOf(log))
     if (deletion !== undefined) return [{ ...deletion, log }]
-    // The follower's log start offset can be ahead of ours, if it advanced it as leader and died before replicating it. Catch up with it.
+    // The requesting follower may have deleted records while it was the leader, and died before this broker learned of it. Its log start
+    // offset is then higher than this broker's, so delete the same records here.
     const endOffset = log.leader!.followers.get(grant.nodeId)?.logStartOffset ?? 0
     return endOffset > log.log.logStartOffset ? [{ log, endOffset, takesUnread: false }] : []
   })

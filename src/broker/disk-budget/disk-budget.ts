@@ -34,9 +34,9 @@ interface LocalLog extends BudgetLog {
   readonly leaderId: number
 }
 
-/** The shortest pause between two rounds. */
+/** The shortest pause between two rounds. A round measures the disk usage, and plans deletions and how much leaders may append. */
 const SOON_MS = 5
-/** Delay of the next round after a broker has reported that it has used more than half of its granted bytes. */
+/** The next disk usage check starts this soon after a leader reports that it has used over half of the bytes that it may append. */
 const RENEW_MS = 25
 
 export class DiskBudget {
@@ -50,13 +50,13 @@ export class DiskBudget {
   readonly #awaited = new Set<number>()
   /** Replicas whose leaders did not carry out the last deletion. */
   readonly #stuck = new WeakSet<LocalReplica>()
-  /** For each log, its log start offset at the last `#dropBelowStart`. Avoids repeating that work. */
+  /** For each log, the log start offset below which its segments were already deleted. It lets `#dropBelowStart` skip unchanged logs. */
   readonly #droppedTo = new WeakMap<PartitionLog, number>()
   /** The log cleaner. Undefined until the broker has finished starting. */
   #cleaner: CompactionTask | undefined
   /** The plan of the latest round. Undefined before the first round. */
   #plan: Plan<LocalLog> | undefined
-  /** Bytes that this node has appended since the plan was made. */
+  /** Bytes that this node has appended to its logs since `#plan` was computed. */
   #appendedBytes = 0
   /** The cause in the last "disk budget is used up" warning, so that it is not logged again. Reset when there is enough space. */
   #warnedOf: FullCause | undefined
@@ -76,7 +76,7 @@ export class DiskBudget {
     )
   }
 
-  /** Resolves after the first round. Call it when the logs are open, and before anything is appended. */
+  /** Resolves after the first check of the disk usage. Call it when the logs are open, and before anything is appended. */
   async start(): Promise<void> {
     this.#begin()
     await this.#round
@@ -170,7 +170,8 @@ export class DiskBudget {
     this.#files.value = files
     const measured = this.#usage(open, files, undefined)
     const needsSpace = isLowOnSpace(settings, measured)
-    // Errors can be ignored: either the disk failed, which stops the node, or the log is being deleted.
+    // Roll oversized active segments, so that they can be archived or compacted. A roll fails only if the disk has failed, which stops the
+    // node, or if the log is being deleted, so errors are ignored.
     for (const { replica } of needsSpace ? oversizedOf(settings, measured) : [])
       await replica.log.closeSegmentBelow(replica.log.logEndOffset).catch(() => {})
     const positions = needsSpace ? await this.#fetchPositions(open) : undefined

@@ -19,7 +19,7 @@ export interface Grant {
   /** The node with the budget. */
   readonly nodeId: number
   readonly grantBytes: number
-  /** A produce request that has started appending may exceed the granted bytes by this much. */
+  /** A produce request that has started appending may exceed `grantBytes` by this much. */
   readonly overdraftBytes: number
   /** Larger batches get RECORD_LIST_TOO_LARGE, because a single one could use up the budget's safety margin. */
   readonly maxBatchBytes: number
@@ -83,8 +83,8 @@ export class Grants implements AppendBudget {
   }
 
   /**
-   * Resolves when any grant changes, or at `dueMs`. If called after `dueMs`, it makes the exhausted grants refuse writes until they are
-   * renewed, so that produce requests stop waiting.
+   * Resolves when a node changes how many bytes this broker may append (its "grant"), or at the deadline `dueMs`.
+   * After the deadline, a call makes the used-up grants refuse writes until they are renewed. Waiting produce requests then fail.
    */
   async changed(dueMs: number): Promise<void> {
     const waitMs = dueMs - this.#clock.now()
@@ -115,7 +115,7 @@ export class Grants implements AppendBudget {
     for (const grant of this.#of(replica)) grant.leftBytes -= bytes
   }
 
-  /** Returns the unexpired grants from the nodes that have a replica of this partition. */
+  /** Returns the unexpired grants (allowances of bytes to append) from the nodes that have a replica of this partition. */
   #of({ leader }: LocalReplica): HeldGrant[] {
     const now = this.#clock.now()
     const found: HeldGrant[] = []
@@ -126,7 +126,7 @@ export class Grants implements AppendBudget {
     return found
   }
 
-  /** Wakes the waiting produce requests, so that they check the grants again. */
+  /** Wakes the produce requests that wait for space in a disk budget, so that they check again. */
   wake(): void {
     for (const resolve of this.#waiting.splice(0)) resolve()
   }

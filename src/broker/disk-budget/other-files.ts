@@ -8,7 +8,7 @@ export interface OtherFiles extends Omit<Usage, 'logs'> {
   readonly deletedBytes: number
 }
 
-/** @param openFolders  names of the folders in `logs` that are left out */
+/** @param openFolders  the folders of the open logs, within `logs`. They are not measured, because open logs track their own size */
 export async function measureOtherFiles(disk: Disk, directory: string, openFolders: ReadonlySet<string>): Promise<OtherFiles> {
   const logs = `${directory}/logs`
   const [own, stray] = await Promise.all([listIfThere(disk, directory), listIfThere(disk, logs)])

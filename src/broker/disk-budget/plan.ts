@@ -24,7 +24,7 @@ export interface BudgetLog extends ReadLog {
   readonly isCompacted?: boolean | undefined
   /** Only for tiered topics: segments that end at or below this offset are archived, and may be deleted locally. */
   readonly archivedOffset?: number | undefined
-  /** The partition has no leader, or its leader did not carry out the last deletion. */
+  /** True if the partition has no leader, or its leader did not delete the records that the disk budget last asked it to delete. */
   readonly isStuck: boolean
   /** The oldest open transaction. */
   readonly transaction?: { readonly producerId: number; readonly firstOffset: number } | undefined
@@ -34,7 +34,7 @@ export interface BudgetLog extends ReadLog {
 
 export interface Usage<L extends BudgetLog = BudgetLog> {
   readonly logs: readonly L[]
-  /** Size of all files outside `logs`, such as the databases and the `reserve` file. */
+  /** Size of the data directory without its `logs` folder: mainly the databases, and the file that reserves space for a full disk. */
   readonly ownBytes: number
   /** Size of the files in `logs` that belong to no open log: those that recovery has set aside, or that wait for deletion. */
   readonly strayBytes: number
@@ -63,11 +63,11 @@ export interface Plan<L> {
   readonly grantBytes: number
   /** The reason why writes are refused; undefined if they are accepted. */
   readonly full: Blockage<L> | undefined
-  /** Bytes that this node may still replicate as a follower. They run out only if a leader appends more than it was granted. */
+  /** Bytes that this node may still replicate as a follower. They run out only if a leader appends more than `grantBytes`. */
   readonly copyBytes: number
   /** Logs roll a new segment at this size. */
   readonly segmentBytes: number
-  /** Time until the next round, unless appends use up the grants earlier. */
+  /** Time until the next plan is made. It is made earlier if leaders use up their `grantBytes` quickly. */
   readonly pauseMs: number
 }
 
@@ -80,10 +80,13 @@ export interface Candidate<L> extends Deletion<L> {
 
 /** How long to wait for an unresponsive coordinator or leader before deleting unread records or refusing writes. Covers an election. */
 const GRACE_MS = 4000
-/** After this long, a round that waits for nothing resets `waitingSinceMs`, so that a later election gets the full GRACE_MS. */
+/** An old `waitingSinceMs` is cleared after this long if nothing is awaited any more. The next wait then gets the full GRACE_MS again. */
 const GRACE_RESET_MS = 30_000
 const PAUSE_MS = { deleting: 25, full: 250, calm: 1000 }
-/** Segments are sized so that each log can have this many. Partly read segments then take at most about 1/8 of the budget. */
+/**
+ * Segments are sized so that the budget holds this many per log. A log's one partly read segment cannot be deleted, and all of those
+ * together then take at most about 1/8 of the budget.
+ */
 const SEGMENTS_PER_LOG = 8
 const MIN_SEGMENT_BYTES = 16 * 1024
 /** A file system gives whole blocks to each file and folder. */
@@ -124,7 +127,7 @@ export function decide<L extends BudgetLog>(
   const waits = isCleaning || ((isUncertain || awaitsArchive) && now - state.waitingSinceMs! < GRACE_MS)
   const unread = take(waits ? [] : candidates.unread, headroomBytes / 2 - freeBytes - freedBytes)
 
-  // Grant only half of the free bytes: leaders may still use the rest of their previous grant until this one arrives.
+  // Divide only half of the free bytes among the leaders: they may still use up their previous `grantBytes` before the new value arrives.
   const grantBytes = Math.max(0, Math.floor(freeBytes / 2 / brokerCount))
   const isFreeing = freedBytes + unread.freedBytes > 0
   const isFull = grantBytes === 0 && !isFreeing && !waits
@@ -189,7 +192,7 @@ function oldestFirst<L extends BudgetLog>(logs: readonly L[], endsOf: (log: L) =
   const all: Candidate<L>[] = []
   for (const log of logs) {
     const [readEnd, deletableEnd] = endsOf(log)
-    // Producers set the timestamps, so a segment may seem older than the one before it.
+    // Producers set the timestamps, so they can go backwards. The running maximum keeps a log's segments in offset order when sorted.
     let timestamp = -1
     for (const { endOffset, sizeBytes, maxTimestamp } of log.segments) {
       if (sizeBytes === 0 || endOffset > deletableEnd) break

@@ -43,7 +43,7 @@ export type Positions = ReadonlyMap<string, readonly GroupPosition[]>
 
 /** Clients commit this to say that they have no position. */
 const NO_OFFSET = -1
-/** Maximum number of lookups of consecutive aborted transactions, per log and round. */
+/** Maximum number of lookups with which `abortedEndOffset` skips over consecutive aborted transactions in one log. */
 const MAX_ABORTED_LOOKUPS = 32
 const INCOMPLETE: Response = { isComplete: false, positions: [], idleGroups: [] }
 
@@ -79,7 +79,7 @@ export function readLogOf(replica: LocalReplica, all: Positions | undefined): Re
   const positions = all && (all.get(keyOf(replica)) ?? []).map(placed)
   const log = { logStartOffset, lastStableOffset: replica.lastStableOffset, segments, keepUnreadMs: config.keepUnreadMs, positions }
   if (replica.leader === undefined) {
-    // A restarted follower has a stale high watermark. Records that groups have read must be committed, so use their position too.
+    // A restarted follower's last stable offset is too low. Groups read only replicated records, so raise it to the slowest group's offset.
     const readOffset = Math.min(slowestOf(positions)?.offset ?? 0, replica.log.firstUnstableOffset ?? logEndOffset)
     return { ...log, lastStableOffset: Math.max(log.lastStableOffset, readOffset) }
   }
@@ -100,7 +100,7 @@ export async function abortedEndOffset(replica: LocalReplica, all: Positions | u
   let offset = readEnd
   try {
     for (let count = 0; count < MAX_ABORTED_LOOKUPS && offset < read.lastStableOffset; count++) {
-      // Look two offsets ahead, because a commit marker may come before the next aborted transaction.
+      // Check both `offset` and `offset + 1`: the first may hold a commit marker, with an aborted transaction starting right after it.
       const aborted = await replica.log.abortedWithin({ startOffset: offset, endOffset: offset + 2 })
       if (aborted.length === 0) break
       offset = aborted.reduce((end, { lastOffset }) => Math.max(end, lastOffset + 1), offset)

@@ -12,10 +12,10 @@ export interface BudgetSettings {
   readonly budgetBytes: number
   readonly marginBytes: number
   readonly headroomBytes: number
-  /** How far a produce request that has started appending may run into the margin. Its last batch may add `maxBatchBytes`. */
+  /** Bytes of `marginBytes` that a produce request may use once it has started appending. Its last batch may go beyond this limit. */
   readonly overdraftBytes: number
   readonly maxBatchBytes: number
-  /** Space that is always counted for the `reserve` file and the databases, because the databases grow even without new records. */
+  /** Bytes always counted as used: for the databases, which grow even without new records, and the file that reserves emergency space. */
   readonly baseBytes: number
   /** The behaviour when only unread records are left: hold back new records, or delete the oldest unread ones. */
   readonly policy: Config['disk.budget.policy']
@@ -23,7 +23,7 @@ export interface BudgetSettings {
 
 /** Upper limit for `marginBytes` and for `headroomBytes`, however large the budget is. */
 const MAX_SPARE_BYTES = 1024 ** 3
-/** A budget must hold this many times message.max.bytes, so that `maxBatchBytes` is at least message.max.bytes. */
+/** The smallest budget, as a multiple of message.max.bytes. One batch may take 1/16 of the budget, and the largest batch must fit. */
 const MIN_BATCH_COUNT = 16
 const MB = 1_000_000
 
@@ -35,7 +35,7 @@ export function budgetSettings(o: Pick<BudgetSettings, 'budgetBytes' | 'baseByte
 }
 
 /**
- * @param o.reserveBytes  size of the file `reserve`. If 0, the node is not on a real disk, and no space is counted for databases
+ * @param o.reserveBytes  size of the file that reserves emergency space. 0 means no real disk, so the databases take no space either
  * @returns undefined if the node has no budget
  * @throws ConfigError if the budget is too small to work
  */

@@ -51,7 +51,7 @@ export interface FetchContext {
   readonly targets: readonly FetchTarget[]
   readonly session: FetchSession | undefined
   readonly usesTopicIds: boolean
-  /** The session must still have this epoch when the response is sent. */
+  /** The session epoch after this request. If the session has another epoch when the response is ready, a newer request has used it. */
   readonly nextEpoch: number
 }
 
@@ -66,7 +66,7 @@ interface FetchSession {
   readonly usesTopicIds: boolean
   readonly createdAtMs: number
   lastUsedAtMs: number
-  /** The next request must have this epoch. */
+  /** The session epoch that the client's next Fetch request must carry. */
   epoch: number
   /** The session's partitions in read order. For fairness, a partition that returned records moves to the end. */
   readonly targets: Map<string, CachedTarget>

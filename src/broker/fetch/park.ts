@@ -31,7 +31,7 @@ export interface FetchLimits {
 /** Why a request reads its partitions. */
 export type ReadReason = 'first read' | Exclude<AfterParking, 'gone'>
 
-/** The result of one read: the response, or the conditions to wait for. After `respond now` it must be the response. */
+/** The result of reading a fetch's partitions: a response, or what to wait for. A read with the reason `respond now` may not wait. */
 export type ReadResult<Response> = { readonly response: Response } | Parking
 
 /** The limits of a request, lowered to those of the broker and of the client's quota. */

@@ -51,9 +51,9 @@ export interface PartitionRead {
   /** True if the records are in remote storage and still loading, or if loading them failed (see `errorCode`). */
   awaitsRemote: boolean
   chunks: readonly Buffer[]
-  /** References to the pooled buffers that hold `chunks`. */
+  /** References to the pooled buffers that hold the returned batches (`chunks`). */
   bufferRefs: readonly Releasable[] | undefined
-  /** Only for read_committed: aborted transactions that may have records in `chunks`. */
+  /** Only for read_committed: aborted transactions that may have records in the returned batches. */
   abortedTransactions: readonly AbortedTransaction[]
   divergingEpoch: { epoch: number; endOffset: number } | undefined
   /** Sent with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH, so that the client finds the leader. */
@@ -79,12 +79,12 @@ export interface ReadPass {
   /** One result for each partition of the fetch session, in the same order. */
   readonly reads: PartitionRead[]
   /**
-   * For each partition, the source to watch if the fetch must wait. `visibleBytes` has the source's byte count before the read. A partition
-   * with an error may be missing from both arrays.
+   * For each partition, the replica (or its read_committed view) to watch for new records if the fetch must wait. `visibleBytes` has its
+   * count of readable bytes before the read, to measure how many arrive later. A partition with an error may be missing from both arrays.
    */
   readonly sources: FetchSource[]
   readonly visibleBytes: number[]
-  /** Reads of files that nobody has awaited yet, the oldest first. */
+  /** Reads of segment files that this request has started and not yet awaited, oldest first. */
   readonly inProgress: { readonly maxBytes: number; readonly ended: Promise<void> }[]
   /** Downloads from remote storage that this request waits for. */
   readonly loads: RemoteLoad[]
@@ -165,7 +165,7 @@ export function bufferRefsOf({ reads }: ReadPass): Releasable[] {
 
 // -------------------------------------------------------------------------------------------------------------------------- one partition
 
-/** Adds the partition to the pass, with its offsets or its error. @returns its replica if there are records to read */
+/** Appends the partition's offsets or its error to `reads`. @returns its replica if there are records to read */
 function checkPartition({ reader, reads, sources, visibleBytes }: ReadPass, target: FetchTarget): LocalReplica | undefined {
   const { fetchOffset } = target.requested
   const replica = replicaFor(reader, target)
@@ -216,7 +216,7 @@ function beginRead(pass: ReadPass, i: number, replica: LocalReplica, isLate: boo
     return
   }
   const ended = reading.then(errorCode => commitRead(endRead(pass, i, errorCode, true)))
-  // `ended` is awaited later. Without this handler, a failure until then would end the process.
+  // `ended` is awaited only later. Without this empty handler, an earlier rejection would be unhandled and crash the process.
   ended.catch(() => {})
   inProgress.push({ maxBytes, ended })
 }
@@ -240,7 +240,7 @@ function mustBeReported(found: PartitionRead): boolean {
   return found.errorCode !== NONE || found.diverges || found.preferredReadReplica >= 0
 }
 
-/** Reads into `found`. @returns the error code, without a promise when the bytes are in memory */
+/** Reads the partition's records into `found`. @returns the error code; synchronously if the records are in memory */
 function readLog(
   { log }: LocalReplica,
   { fetchOffset, partitionMaxBytes }: RequestedPartition,
@@ -311,7 +311,7 @@ function lostTopicId({ image }: Broker, { topicName, requested }: FetchTarget): 
   return image.topics.get(topicName)?.partitions[requested.partition] === undefined ? UNKNOWN_TOPIC_OR_PARTITION : INCONSISTENT_TOPIC_ID
 }
 
-/** Checks divergence and offset, before anything is read. */
+/** Checks that the client's last fetched epoch does not diverge from this log, and that its fetch offset is in range. */
 function check(replica: LocalReplica, requested: RequestedPartition): PartitionRead {
   const { log } = replica
   if (requested.lastFetchedEpoch >= 0) {

@@ -29,7 +29,7 @@ export class ResponseMemory {
     this.#hardLimitBytes = memoryFor(limits, 'fetchResponsesAtMost')
   }
 
-  /** Bytes that all fetch requests together may still read, beyond one batch each. */
+  /** Bytes left in the node's memory budget for fetch responses. At 0, a fetch may still get one batch (`allowsOneBatch`). */
   get leftBytes(): number {
     return Math.max(0, this.#limitBytes - this.#readBytes - this.#unsentBytes())
   }
@@ -86,12 +86,12 @@ export class ReadBudget {
     return this.#maxBytes - this.#responseBytes
   }
 
-  /** Bytes of the node's memory that this request may still take, beyond one batch. */
+  /** Bytes of the node's fetch memory that this request may still take. It gets at most half of what other requests leave free. */
   get memoryLeftBytes(): number {
     return Math.max(0, Math.floor((this.#memory.leftBytes - this.#heldBytes) / 2))
   }
 
-  /** The limit of the next read. */
+  /** Maximum size of the next partition read. It must fit both the response's maxBytes and the node's fetch memory. */
   get leftBytes(): number {
     return Math.max(0, Math.min(this.responseLeftBytes, this.memoryLeftBytes))
   }
@@ -113,7 +113,7 @@ export class ReadBudget {
     }
   }
 
-  /** Releases everything, also the reservations of reads that are not finished. The response is empty again. */
+  /** Returns all of this request's memory to the node, including reservations of unfinished reads, and resets the response size to 0. */
   release(): void {
     this.#round++
     this.#responseBytes = 0

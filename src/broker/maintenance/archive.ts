@@ -13,7 +13,7 @@ import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 
-/** A broker registers this feature to show that it has an archive. Its only level is 0, so older controllers accept it unchanged. */
+/** A broker registers this feature to show that it has an archive. Its only level is 0 ("off"), which older controllers accept too. */
 export const ARCHIVE_FEATURE: SupportedFeature = { name: 'ottla.archive', minVersion: 0, maxVersion: 0 }
 
 /** The archive's keys in the `meta` database. src/archive/ownership/memory.ts documents them. */
@@ -29,7 +29,10 @@ export const ARCHIVE_KEYS = {
   isLeft: Buffer.from('archive/left'),
 } as const
 
-/** Returns the write that sets an archive flag in `meta`. A missing key means false. */
+/**
+ * Returns the operation that sets a flag in the node's `meta` database. A missing key means false.
+ * @param name  `isSetBack`: a recovery has rolled `meta` back. `isLeft`: the node has reported that it runs without its archive
+ */
 export function archiveFlag(name: 'isSetBack' | 'isLeft'): KvOperation {
   return { type: 'put', key: ARCHIVE_KEYS[name], value: Buffer.from('true') }
 }
@@ -109,7 +112,7 @@ export interface ArchiveHost {
   readonly clusterSecret: string | undefined
   /** False if this broker's lease has expired, so the controller may have fenced it. */
   hasLease(): boolean
-  /** Pauses this broker's transaction coordinator for at most `maxMs`. See `CoordinatorRuntime.pause`. */
+  /** Keeps this broker's transaction coordinator from completing anything for at most `maxMs`, so that a restore point is consistent. */
   pauseTransactions(maxMs: number): Pause
   /** Resolves when the image has reached this offset, or the node is closing. */
   whenApplied(offset: number): Promise<void>

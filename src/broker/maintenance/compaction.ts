@@ -24,7 +24,7 @@ export class CompactionTask {
   readonly #o: CompactionOptions
   /** Logs that the cleaner skips after a failed attempt, each with the time (`clock.now()`) of its next try. */
   readonly #retryAt = new Map<LocalReplica, number>()
-  /** Set during the pause between two runs. */
+  /** The timer that starts the next compaction run. Set only between runs. */
   #timer: Timer | undefined
   #running: Promise<void> | undefined
   #inProgress: LocalReplica | undefined

@@ -1,4 +1,4 @@
-// The common part of AlterConfigs and IncrementalAlterConfigs. Each resource is refused or changed by itself.
+// The common part of AlterConfigs and IncrementalAlterConfigs. Each resource succeeds or fails independently.
 
 import type { OperationResult } from '../../metadata/controller/controller.ts'
 import { splitRefusedResources } from '../authorization.ts'
@@ -8,7 +8,7 @@ import { type AlteredResource, prepareCertificates, type RefusedResource } from 
 
 interface Changes<R, A> {
   readonly resources: readonly R[]
-  /** True if settings that the request does not contain are removed. */
+  /** True for AlterConfigs, which removes all settings of a resource that the request does not contain. */
   readonly replacesAll: boolean
   /** Sends the changes to the controller. */
   readonly alter: (resources: R[]) => Promise<OperationResult<{ readonly responses: readonly A[] }>>

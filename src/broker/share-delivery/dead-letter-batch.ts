@@ -18,12 +18,12 @@ export interface DeadLetterOptions {
   /** The largest batch that the dead letter topic takes. */
   readonly maxBytes: number
   readonly maxRecords: number
-  /** The dead letter topic is compacted. */
+  /** True if the dead letter topic is compacted, and so rejects records without a key. */
   readonly needsKeys: boolean
 }
 
 export interface DeadLetterBatch {
-  /** Undefined: there is no record left to write. */
+  /** The encoded batch for the dead letter topic; undefined if there is no record to write. */
   readonly batch: Buffer | undefined
   readonly count: number
   /** Number of records that the dead letter topic cannot take, because their copies have no key. */

@@ -139,7 +139,7 @@ export class DeadLetters {
     const bounds = { offset: failed.firstOffset, endOffset: replica.highWatermark, maxBytes: READ_BYTES, minOneBatch: true }
     const log = await replica.log.read({ ...bounds, memory: readMemory })
     try {
-      // A new leader's high watermark may still be below these records. Retry later.
+      // The read is empty if a new leader's high watermark is still below the failed records. The caller then retries the write later.
       if (log.sizeBytes === 0) return undefined
       const place = { topicId: topic.topicId, partition: key.partition % topic.partitions.length }
       const { maxMessageBytes, segmentBytes, cleanupPolicy } = topicConfig(startConfig, configLayers(image, nodeId, topic.name))

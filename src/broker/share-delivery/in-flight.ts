@@ -31,17 +31,17 @@ interface Run {
   last: number
   state: Settled | typeof ACQUIRED
   deliveryCount: number
-  /** The size of this run when it was first delivered or loaded. Splitting the run does not change it. */
+  /** Number of offsets in this range when it was first delivered or loaded. If the range is split, both parts keep the number. */
   originalCount: number
   /** The member that has the lock; '' if there is none. */
   memberId: string
   /** When the lock ends, on the clock of the broker. */
   lockedUntil: number
-  /** An acknowledgement that is not stored yet. */
+  /** A member's acknowledgement that the share coordinator has not stored yet: the new state, and the number of the write that has it. */
   decided: { readonly to: Settled; readonly isRejected: boolean; readonly write: number } | undefined
   /** The records wait for the dead letter topic because a member has rejected them. */
   isRejected: boolean
-  /** Sequence number of the `acquire` call that last locked these records. */
+  /** Sequence number of the `acquire` call that last locked these records. That call uses it to find the records that it has locked. */
   acquisition: number
 }
 
@@ -112,7 +112,7 @@ export class InFlight {
       if (lastOffset < this.endOffset) continue
       if (firstOffset > this.endOffset) this.#push(firstOffset - 1, AVAILABLE, 0)
       const run = this.#push(lastOffset, SETTLED.find(state => state === deliveryState) ?? AVAILABLE, deliveryCount)
-      // The cause of a failure is not stored. A record that failed below the delivery limit must have been rejected.
+      // The stored state does not say why a record is a dead letter. If it had delivery attempts left, a member must have rejected it.
       run.isRejected = run.state === ARCHIVING && deliveryCount < maxDeliveries
     }
     this.#advance()

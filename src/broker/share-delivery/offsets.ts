@@ -38,7 +38,7 @@ export async function shareOffsets(broker: Broker, groupId: string, topic: Parti
   })
 }
 
-/** Deletes the states of an empty share group. Does nothing for other groups. @returns the first error */
+/** Deletes the stored delivery state of a share group without members. Does nothing for other groups. @returns the first error code */
 export async function deleteStates(broker: Broker, groupId: string): Promise<number> {
   const { groups, shares } = broker
   const isEmpty = groups.read(groupId, { read: shard => shard.assigned.shares.held.get(groupId)?.members.size === 0, refused: () => false })
@@ -47,7 +47,7 @@ export async function deleteStates(broker: Broker, groupId: string): Promise<num
   return deleteOf(broker, groupId, started)
 }
 
-/** Deletes the states of these topics. @returns the first error */
+/** Deletes a share group's stored delivery state for these topics. @returns the first error code, or NONE */
 export async function deleteOf({ shares }: Broker, groupId: string, topics: ReadonlyMap<Uuid, StartedTopic>): Promise<number> {
   const keys = [...topics].flatMap(([topicId, { partitions }]) => partitions.map(partition => ({ groupId, topicId, partition })))
   const responses = await shares!.states.askWithRetries(keys.map(key => ({ key, what: { type: 'delete' } })))

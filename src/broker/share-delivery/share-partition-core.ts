@@ -48,9 +48,9 @@ export interface SharePartitionState {
   /** The leader epoch in which this state was created. A new epoch needs a new state. */
   readonly leaderEpoch: number
   phase: 'used' | 'retiring' | 'closed'
-  /** Undefined until the state is loaded. */
+  /** The delivery state of the records. Undefined until it is loaded from the share coordinator. */
   records: InFlight | undefined
-  /** Why the state could not be loaded. */
+  /** The error for clients if loading the delivery state from the share coordinator has failed. */
   failure: Outcome | undefined
   /**
    * Set while a fetch reads the log, and lists the members that have left since the read began. It also acts as a lock: other fetches wait,
@@ -79,7 +79,7 @@ interface Timed extends WithSettings {
 export type SharePartitionEvent =
   | ({ readonly type: 'loaded' } & Pick<InFlightState, 'startOffset' | 'runs'> & WithSettings)
   | { readonly type: 'loadFailed'; readonly errorCode: number }
-  /** Requests a write of the start offset, even though no record has changed. */
+  /** Requests that the group's start offset is written to the share coordinator, even though no record has changed its state. */
   | { readonly type: 'startNeeded' }
   /** A fetch wants to read. If it gets the effect `read`, it must follow up with `recordsRead` or `readGivenUp`. */
   | ({ readonly type: 'fetch' } & WithSettings)
@@ -98,11 +98,11 @@ export type SharePartitionEvent =
   /** A dead letter write has finished. `lastOffset` is the last offset written or dropped; undefined if the write must be retried. */
   | { readonly type: 'deadLettersWritten'; readonly lastOffset: number | undefined }
   | { readonly type: 'pauseEnded' }
-  /** A member opens a session with this partition. */
+  /** A group member has opened a share session that includes this partition. */
   | { readonly type: 'sessionOpened' }
   /** `used`: a session has added the partition. `retired`: the last session has removed it. */
   | { readonly type: 'used' | 'retired' }
-  /** The broker closes, or a new state takes the place of this one. */
+  /** The broker is shutting down, or this share partition is replaced by a newly loaded one. */
   | { readonly type: 'close' }
 
 export type SharePartitionEffect =
@@ -119,9 +119,9 @@ export type SharePartitionEffect =
   | { readonly type: 'store'; readonly state: InFlightState }
   /** Write these records to the dead letter topic, and then send the event `deadLettersWritten`. */
   | { readonly type: 'writeDeadLetters'; readonly failed: FailedRange }
-  /** Send the event `pauseEnded` after this time. */
+  /** Back off for `ms` before retrying a dead letter write, and then send the event `pauseEnded`. */
   | { readonly type: 'pause'; readonly ms: number }
-  /** The partition is closed, and no session reads it. */
+  /** Drop this share partition from the broker's memory: it is closed, and no share session reads it. */
   | { readonly type: 'forget' }
 
 type Event<T extends SharePartitionEvent['type']> = Extract<SharePartitionEvent, { type: T }>
@@ -160,7 +160,7 @@ export function isValid({ phase, replica, leaderEpoch }: SharePartitionState): b
   return phase !== 'closed' && replica.isServing && replica.leaderEpoch === leaderEpoch
 }
 
-/** When the next lock ends; undefined: no timer is needed. */
+/** Returns the time at which the next acquisition lock expires; undefined if no lock can expire. */
 export function lockDeadline({ phase, records }: SharePartitionState): number | undefined {
   const next = phase === 'closed' ? undefined : records?.nextExpiry
   return Number.isFinite(next) ? next : undefined
@@ -189,7 +189,7 @@ function isClosedBy(partition: SharePartitionState, event: SharePartitionEvent):
       // If leadership has changed or the state is not loaded, the event refers to locks that no longer exist.
       return !isValid(partition) || partition.records === undefined
     case 'sessionOpened':
-      // Reload an idle partition: an administrator may have changed its offset while the group was empty.
+      // Close an idle share partition, so that it is loaded again: an administrator may have reset its start offset in the meantime.
       return isIdle(partition)
     default:
       return false
@@ -237,7 +237,8 @@ function handle(at: Step, event: SharePartitionEvent): void {
       lock(at, event)
       break
     case 'readGivenUp':
-      // Wake other fetches only if a member has left. Otherwise two fetches that find too few bytes would wake each other for ever.
+      // Wake waiting fetches only if a member left during the read, which may have released records. If they were always woken, two fetches
+      // that find less than minBytes would wake each other for ever.
       if (endRead(partition).length > 0) effects.push(WAKE)
       break
     case 'acknowledge':
@@ -298,7 +299,7 @@ function endRead(partition: SharePartitionState): readonly string[] {
   return leftIds
 }
 
-/** A member that has left during the read gets no records. */
+/** Locks the records that a fetch has read for its member. A member that has left during the read gets no records. */
 function lock({ partition, effects }: Step, { found, now, settings }: Event<'recordsRead'>): void {
   const mayTake = !endRead(partition).includes(found.memberId) && isValid(partition)
   const ranges = mayTake ? partition.records!.acquire({ ...found, lockedUntil: now + settings.lockMs }, settings) : []

@@ -31,11 +31,11 @@ export interface SharePartitionOptions {
   readonly deadLetters: DeadLetters
   readonly settings: () => SharePartitionSettings
   /**
-   * Whether the start offset must be stored at once, because a disk budget or retention.keep.unread deletes records by group offsets.
-   * Otherwise a group that starts at the earliest offset stores nothing until its first change.
+   * Whether a new group's start offset must be stored at once. Disk budgets and retention.keep.unread protect a group's unread records only
+   * if its offset is stored. If false, a group that starts at the earliest offset stores nothing until a record changes its state.
    */
   readonly needsStart: () => boolean
-  /** Called when the partition is closed, and no session reads it. */
+  /** Drops this share partition from the broker's memory. Called when it is closed, and no share session reads it. */
   readonly forget: () => void
 }
 
@@ -74,7 +74,7 @@ export class SharePartition {
     return isValid(this.#state)
   }
 
-  /** Why the state could not be loaded. */
+  /** The error for clients if loading the delivery state from the share coordinator has failed. */
   get failure(): Outcome | undefined {
     return this.#state.failure
   }
@@ -134,7 +134,7 @@ export class SharePartition {
     this.#step({ type: 'memberLeft', memberId, settings: this.#o.settings() })
   }
 
-  /** Call it when no session reads the partition any more. It closes when its work is done, unless `use` is called first. */
+  /** Closes the share partition once no lock, read or write is pending, unless `use` is called first. Call it when no session reads it. */
   retire(): void {
     this.#step({ type: 'retired' })
   }
@@ -177,7 +177,7 @@ export class SharePartition {
         break
       case 'read':
       case 'locked':
-        // `begin` and `lock` return these to the fetch request.
+        // Nothing to do here: the methods `begin` and `lock` return the values of these two effects to the fetch request.
         break
     }
   }

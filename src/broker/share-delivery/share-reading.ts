@@ -43,7 +43,7 @@ export interface ShareRead extends ShareTarget {
   readonly acquiredRecords: readonly AcquiredRange[]
 }
 
-/** Records that were read and are not locked yet. */
+/** Records that a ShareFetch has read from one partition's log, and has not yet locked for the member. */
 interface Slice {
   readonly target: ShareTarget
   readonly partition: SharePartition
@@ -64,7 +64,7 @@ interface Awaited {
   readonly watch: FetchWatch
 }
 
-/** One pass over all partitions of a request. It must end with `lock` or `giveUp`, or other fetches cannot read its partitions. */
+/** One attempt to read all partitions of a ShareFetch. Other fetches cannot read these partitions until `lock` or `giveUp` is called. */
 interface Pass {
   readonly failed: ShareRead[]
   readonly slices: Slice[]
@@ -121,7 +121,7 @@ export function readShares(
   })
 }
 
-/** Builds a wait for these share partitions to load their state. New records do not end this wait. */
+/** Returns the conditions for a fetch to wait until these share partitions have loaded their state. New records do not wake it. */
 function untilStarted(awaited: readonly Awaited[]): Parking {
   const wait = (resume: () => void) => {
     let isWaiting = true
@@ -162,7 +162,7 @@ async function readPass(reading: Reading): Promise<Pass> {
 
 /**
  * Starts a read. If remote storage is unreachable, the partition looks empty, because an error would make the member retry in a tight loop.
- * @returns the offset from which the partition is to be read; undefined: it has no records now, or the budget is used up
+ * @returns the offset from which the partition is to be read; undefined: it has no records now, or the response has no space left
  */
 function beginRead({ isCommitted, budget }: Reading, { slices, loads }: Pass, partition: SharePartition): number | undefined {
   const fetchOffset = partition.begin()
@@ -179,7 +179,7 @@ function endOffsetOf({ replica }: SharePartition, isCommitted: boolean): number 
   return isCommitted ? replica.lastStableOffset : replica.highWatermark
 }
 
-/** Adds the available records of a partition to the pass, or its error. @returns the number of bytes that were read */
+/** Reads a partition's available records into `pass.slices`, or adds its error to `pass.failed`. @returns the bytes read */
 async function readSlice(
   { broker, isCommitted, budget }: Reading,
   pass: Pass,

@@ -33,7 +33,7 @@ export interface ShareMemberId {
 }
 
 interface ShareSession extends ShareMemberId {
-  /** The epoch of the next request. */
+  /** The share session epoch that the member's next request must carry. */
   epoch: number
   /** The session's partitions, keyed by topic id and partition. */
   readonly targets: Map<string, ShareTarget>
@@ -133,7 +133,7 @@ export class ShareSessions {
     this.#partitions.get(name)?.use()
   }
 
-  /** Removes a partition from a session. If no other session reads it, the share partition closes once its work is done. */
+  /** Removes a partition from a session. If no other session reads it, it is closed once no lock, read or write is pending. */
   #remove({ groupId, targets }: ShareSession, target: ShareTarget): void {
     if (!targets.delete(keyOf(target))) return
     this.#targetCount--
@@ -198,7 +198,7 @@ export class ShareSessions {
     if (known?.isValid === true && known.replica === replica) return known
     known?.close()
     if (known?.failure !== undefined) {
-      // The client learns of the failure once. The next request tries again.
+      // Loading this share partition has failed. Return it once, so that the client gets the error. The next request loads it again.
       this.#partitions.delete(name)
       return known
     }

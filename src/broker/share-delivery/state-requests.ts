@@ -1,5 +1,5 @@
-// The common part of the APIs 83 to 87, by which a tool reads or repairs the stored states of a share group. They need CLUSTER_ACTION, and
-// go to the broker that FindCoordinator names. Brokers use a message of their own (src/coordinators/share-state/between-brokers.ts).
+// The common part of the five ShareGroupState APIs (keys 83 to 87), with which tools read or repair a share group's stored state. They need
+// CLUSTER_ACTION, and go to the share coordinator. Brokers use an internal request (src/coordinators/share-state/between-brokers.ts).
 import type { ShareRequest, ShareResponse } from '../../coordinators/share-state/shard.ts'
 import type { ToolRequest } from '../../coordinators/share-state/tool-requests.ts'
 import {

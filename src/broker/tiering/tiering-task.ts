@@ -27,7 +27,7 @@ export class TieringTask {
   readonly #warnedOf = new Set<string>()
   /** `again` means that more segments were archived during the current run, so another run follows at once. */
   #phase: 'waiting' | 'running' | 'again' | 'closed' = 'waiting'
-  /** The time of the next periodic run. */
+  /** When the next periodic check of local retention is due, on the monotonic clock. */
   #dueMs = 0
 
   constructor(broker: TieringBroker, o: TieringOptions) {

@@ -1,5 +1,5 @@
-// Handles remote records that this broker cannot read, because it has no archive or the wrong one. A leader with such records hands its
-// leadership to an in-sync replica that can read more of them.
+// Handles records in tiered storage that this broker cannot read, because its archive (object store) is not configured or is the wrong one.
+// A leader with such records hands its leadership to an in-sync replica that has fewer unreadable offsets.
 import type { Timer } from '../../env/env.ts'
 import { GrowingPause } from '../../env/growing-pause.ts'
 import { NO_STORAGE_ADVICE } from '../../log/tiers.ts'
@@ -12,7 +12,8 @@ import type { BrokerArchive } from '../maintenance/archive.ts'
 
 const PARTITION = { topicId: uuid, partition: i32 }
 /**
- * The leader sends how many offsets it cannot read in each partition. The response lists the partitions where the receiver can read more.
+ * The leader sends, for each partition, how many offsets in tiered storage it cannot read. The response lists the partitions in which the
+ * receiver has fewer unreadable offsets, and so would be a better leader.
  */
 export const UNREADABLE = codecOfSchemas(
   schema('request about remote records', '0', { flex: 0, fields: { partitions: arr({ ...PARTITION, unreadableCount: i64 }) } }),
@@ -23,7 +24,7 @@ type Request = ReturnType<typeof UNREADABLE.request.decode>
 type Response = ReturnType<typeof UNREADABLE.response.decode>
 
 const POLL_MS = 500
-/** The backoff between requests to the other replicas, while none of them can read more than this leader. */
+/** The backoff between attempts to find a follower that can read the records in tiered storage that this leader cannot read. */
 const PAUSES = { firstMs: POLL_MS, longestMs: 10_000 }
 const MAX_SENTENCES = 10
 
@@ -38,7 +39,7 @@ export async function handleUnreadable({ replicas }: Broker, archive: BrokerArch
       const replica = replicas.replicaOf(topicId, partition)
       return replica !== undefined && unreadableCount(archive, replica) < count
     })
-  // Probe the object store first. It may be down for all brokers, and a follower would not have noticed, since it has not read from it.
+  // Test the object store before offering to lead. It may be down for all brokers, and a follower does not read it, so would not know.
   if (better().length > 0) await archive?.checkStore()
   return { partitions: better() }
 }
@@ -52,9 +53,9 @@ export class YieldLeadershipTask {
   readonly #broker: Broker
   readonly #o: YieldLeadershipOptions
   readonly #pause = new GrowingPause(PAUSES)
-  /** Undefined after `close`. */
+  /** The timer of the next check for unreadable remote records. Undefined after `close`. */
   #timer: Timer | undefined
-  /** Identifies the partitions, epochs and ISRs of the last request, and says when the same request may be repeated. */
+  /** `key` lists the partitions, epochs and ISRs that followers were last asked about. The same request is not sent before `untilMs`. */
   #lastRequest = { key: '', untilMs: 0 }
 
   constructor(broker: Broker, o: YieldLeadershipOptions) {

@@ -42,7 +42,7 @@ export const FIND_TRANSACTION = codecOfSchemas(
       errorCode: i16,
       /** True if a coordinator will write a marker of the producer to the partition. */
       isAwaited: bool,
-      /** True if the coordinator's epoch for this producer is lower than the partition's. */
+      /** True if the transaction coordinator has a lower epoch for this producer than the partition's log has. */
       isBehind: bool,
     },
   }),
@@ -77,7 +77,8 @@ export async function endOrphan(broker: Broker, orphan: Orphan): Promise<{ isEnd
   const result = commits ? 'committed' : 'aborted'
   if ((await writeMarker(broker, marker, topic, partition)) === NONE)
     broker.env.logger.log('warn', 'ended a transaction of another history', { topic, partition, producerId, startOffset, result })
-  // Make the caller retry: the next call checks whether the coordinator's producer epoch is now lower than this marker's.
+  // An abort marker bumps the producer epoch, which may leave the coordinator with a stale epoch. The caller's retry detects and fixes
+  // that.
   return { isEnded: false }
 }
 
@@ -85,7 +86,7 @@ export async function endOrphan(broker: Broker, orphan: Orphan): Promise<{ isEnd
 async function queryCoordinators(broker: Broker, search: Omit<Search, 'statePartitions'>): Promise<Found | undefined> {
   const { topics, brokers } = broker.image
   const partitions = topics.get(TRANSACTIONS_TOPIC)?.partitions ?? []
-  // Wait while any replica of __transaction_state is down: it may come back with the records of this transaction.
+  // There is no reliable result while a replica of __transaction_state is down: it may come back with the producer's transaction.
   if (partitions.some(({ leader, replicas }) => leader === -1 || replicas.some(id => brokers.get(id)?.fenced))) return undefined
   const requests = [...new Set(partitions.map(({ leader }) => leader))].map(id => {
     const statePartitions = partitions.filter(({ leader }) => leader === id).map(({ partition }) => partition)
@@ -104,8 +105,8 @@ export async function findTransaction({ confirmations }: Broker, coordinator: Tr
   const known = all.find(each => each.producerId === producerId)
   const isAwaited = known !== undefined && includesAll(known.partitions, [{ topic, partitions: [partition] }])
   const isBehind = known !== undefined && known.producerEpoch < producerEpoch
-  // The coordinator would hand out epochs that the partition rejects as stale. Expire the transactional id, so that its next producer gets
-  // a new producer id.
+  // A coordinator with a lower producer epoch than the partition would hand out epochs that the partition rejects. Expire the transactional
+  // id, so that its next producer gets a new producer id.
   if (isBehind) await coordinator.ask(known.transactionalId, { type: 'expire' })
   return { errorCode: NONE, isAwaited, isBehind }
 }

@@ -24,7 +24,7 @@ import {
 import type { LocalReplica, Verification } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
 
-/** The transaction coordinator, here or on another broker. */
+/** Access to a producer's transaction coordinator, which may be on this broker or on another one. */
 export interface TransactionPartitions {
   /**
    * Adds partitions to an open transaction, or only confirms that they belong to it.
@@ -58,7 +58,7 @@ export const FIRST_VERSION_THAT_ADDS = 12
 const FIRST_VERSION_WITH_ABORTABLE = 11
 /** How long to retry while the coordinator completes the producer's previous transaction. That usually takes a few milliseconds. */
 const MAX_WAIT_MS = 100
-/** Longest wait after an election, while the next coordinator reads its log. */
+/** How long verification is retried while a newly elected transaction coordinator loads its state. */
 const MAX_LOAD_MS = 250
 const RETRY_MS = 20
 
@@ -100,7 +100,8 @@ export async function verifyAll(
       )
       for (const { replica, verification } of theirs) {
         const errorCode = errorFor(version, errors.get(`${replica.topic}:${replica.partition}`) ?? NONE)
-        // With an expired lease, this broker is probably the isolated one. NOT_LEADER_OR_FOLLOWER makes the client look for another leader.
+        // If the coordinator is unavailable and this broker's leadership lease has expired, this broker is probably cut off from the
+        // cluster. NOT_LEADER_OR_FOLLOWER makes the client look for another leader.
         const isCutOff = errorCode === NOT_ENOUGH_REPLICAS && replica.isLeaseOver
         verified.set(replica, { errorCode: isCutOff ? NOT_LEADER_OR_FOLLOWER : errorCode, verification })
       }
