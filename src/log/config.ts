@@ -37,7 +37,7 @@ export interface LogConfig {
   /** A segment is not compacted while it has a record younger than this. */
   readonly minCompactionLagMs: number
   readonly maxCompactionLagMs: number
-  /** How long a tombstone stays after the first cleaning that meets it. */
+  /** How long a tombstone is kept, counted from the first time that compaction processes it. */
   readonly deleteRetentionMs: number
   readonly producerIdExpirationMs: number
   /** Set for a topic with remote.storage.enable. */

@@ -43,7 +43,7 @@ export interface LogStoreOptions {
   /** The node's data directory. */
   readonly directory: string
   readonly meta: Kv
-  /** How the index database handles a full disk; see KvOpenOptions. */
+  /** Called when a write to the index database finds the disk full. If it returns true, the write is retried; otherwise it fails. */
   readonly whenFull?: WhenFull
   /** The node's last shutdown was clean, so the checkpoints can be trusted. */
   readonly clean: boolean
@@ -57,7 +57,7 @@ export interface LogStoreOptions {
   readonly maxIdleFiles?: number
   /** Number of files that the process may open; a fifth of them may be segments. Default: no known limit. */
   readonly maxFiles?: number | undefined
-  /** Limit of `logs/set-aside` (directory/set-aside.ts). Default: none. */
+  /** Size limit of `logs/set-aside`, where damaged records are kept for the operator. Default: none. */
   readonly maxSetAsideBytes?: number | undefined
   /** The node's tiered storage; undefined if it has none. */
   readonly remote?: RemoteStorage | undefined
@@ -110,7 +110,7 @@ const MIN_INDEX_INTERVAL_BYTES = 32 * 1024
 const MAX_IDLE_FILES = 1000
 const MIN_OPEN_FILES = 8
 const MAX_LEADER_EPOCH = 2 ** 31 - 1
-/** A synced write of this key makes everything before it in the index database durable. */
+/** This key is written with a sync at shutdown, which makes all earlier writes to the index database durable. */
 const CLOSED_KEY = Buffer.from('closed')
 /** This key never exists. A synced delete of it makes all earlier writes to `meta` durable. */
 const SYNC_KEY = Buffer.from('forgotten')
@@ -268,7 +268,8 @@ export class LogStore {
     const opened = await PartitionLog.open(shared, directory, o).catch((error: Error) => {
       if (!this.#openIn.has(folderName)) this.#openIn.set(folderName, { ...p, abandon: () => Promise.resolve() })
       if (!isFullDisk(error)) throw error
-      // Keep the entries for the retry. Without them, recovery would not know the flushed offset, and mistake corruption for a torn write.
+      // Keep the log's loaded database entries for the next attempt to open it. Recovery needs the flushed offset in them to tell
+      // corruption from a torn write.
       this.#catalogs.set(id, contents)
       this.#states.set(id, state)
       throw new NoSpaceToOpenError(error, state)
@@ -325,7 +326,7 @@ export class LogStore {
     }
     for (const name of this.#folders.all().filter(folder => o.expected?.has(folder) !== true)) {
       await this.#withFolderLock(name, async () => {
-        // While this task was queued, a new log may have taken the name. That log has then already moved the old folder away.
+        // While this task waited for the lock, a new log may have taken the folder name, and moved the unknown folder away itself.
         if (this.#openIn.has(name) || !this.#folders.has(name)) return
         const directory = `${this.#logsDirectory}/${name}`
         const topicId = await readIdentity(this.#env.disk, directory)
@@ -337,7 +338,7 @@ export class LogStore {
     }
   }
 
-  /** Checkpoints high watermarks in the background. After a restart, they reveal a leader that lacks acknowledged records. */
+  /** Stores high watermarks in the background. After a restart, a leader whose log ends below one is known to lack acknowledged records. */
   rememberHighWatermarks(of: readonly { readonly log: PartitionLog; readonly highWatermark: number }[]): void {
     const operations = of.flatMap(({ log, highWatermark: offset }) => {
       const leaderEpoch = log.leaderEpochAt(offset - 1)
@@ -431,7 +432,7 @@ export class LogStore {
     this.#deleteTimers.set(path, timer)
   }
 
-  /** One folder at a time, because each deletion keeps the disk busy. */
+  /** Queues a folder for deletion. Folders are deleted one at a time, because each deletion keeps the disk busy. */
   #remove(path: string): void {
     this.#deleteTimers.get(path)?.cancel()
     this.#deleteTimers.delete(path)
@@ -439,8 +440,9 @@ export class LogStore {
   }
 
   /**
-   * Syncs the deletion of a log's entries in `meta`, and then adds a numeric suffix to its deleted folder. At startup, only folders without
-   * a suffix have their entries deleted. This protects the entries of a partition that was assigned to this node again.
+   * Syncs the deletion of a log's entries in `meta`, and records that by adding a numeric suffix to the log's folder in `logs/deleted`.
+   * Startup repeats the deletion only for folders without a suffix. It could otherwise delete the new entries of a partition that was
+   * assigned to this node again.
    */
   async #noteForgotten(path: string): Promise<string> {
     await this.#o.meta.batch([{ type: 'delete', key: SYNC_KEY }], { sync: true })
@@ -511,7 +513,7 @@ interface Found extends OpenedIndex {
   readonly folders: FolderNames
 }
 
-/** Opens the index database. A damaged one is set aside, and a new one is filled from the segments. */
+/** Opens the index database. If it is damaged, it is renamed and replaced by an empty one, which recovery refills from the segments. */
 async function openIndex(env: Env, { directory, whenFull }: Pick<LogStoreOptions, 'directory' | 'whenFull'>): Promise<OpenedIndex> {
   const path = `${directory}/index`
   const options = { writeBufferBytes: memoryFor(env, 'databaseWrites'), ...(whenFull === undefined ? {} : { whenFull }) }

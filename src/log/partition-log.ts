@@ -267,8 +267,7 @@ export class PartitionLog {
   }
 
   /**
-   * The first record of the log, below endOffset, whose timestamp is at or after this one.
-   * @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
+   * The first record below `endOffset` whose timestamp is at least `timestamp`. @throws KafkaError KAFKA_STORAGE_ERROR | CORRUPT_MESSAGE
    */
   offsetForTimestamp(timestamp: number, endOffset: number): Promise<TimestampedOffset | undefined> {
     return this.tiers.offsetForTimestamp(timestamp, endOffset)

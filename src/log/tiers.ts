@@ -92,7 +92,7 @@ export class LogTiers {
 
   async offsetForTimestamp(timestamp: number, endOffset: number): Promise<TimestampedOffset | undefined> {
     const log = this.#log
-    // This is a loop because the local start offset may advance during the search.
+    // Search the remote records first. Repeat if retention deleted local segments meanwhile, because their records are now remote too.
     for (let startOffset = log.logStartOffset; startOffset < Math.min(log.localStartOffset, endOffset); ) {
       const range = { startOffset, endOffset: Math.min(log.localStartOffset, endOffset) }
       const found = await this.remote.firstAtOrAfter(timestamp, range)
@@ -121,7 +121,7 @@ export class LogTiers {
 
   /**
    * The remote segments, as input for retention. An offset range with no known segment gets a placeholder of one byte without a timestamp.
-   * It never expires by time, only if the records after it reach retention.bytes.
+   * A placeholder never expires by time. It is deleted only once the records after it reach retention.bytes.
    */
   get remoteSegments(): RetainedSegment[] {
     const { logStartOffset, localStartOffset } = this.#log
@@ -150,7 +150,7 @@ export class LogTiers {
     return Math.min(archivedOffset ?? localStartOffset, lastStableOffset)
   }
 
-  /** Deletes the segments below `endOffset` from the disk, as far as they are archived. @returns their number */
+  /** Deletes the local segments below `endOffset` that are safely in the remote store. @returns the number of deleted segments */
   deleteLocal(endOffset: number): Promise<number> {
     return runExclusive(this.#log, () => deleteLocalCopies(this.#log, this.archivedOffset(endOffset)))
   }

@@ -49,7 +49,7 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
   const producer = readProducerBatch(stored, 0)
   const result = producer === undefined ? undefined : judgeSequence(log, producer, o)
   if (result !== undefined) return result
-  // Checked after duplicates: segment.bytes may have been lowered since the first copy was stored.
+  // The size is checked after the duplicate check, so that the retry of a stored batch succeeds even if segment.bytes was lowered since.
   if (stored.length > config.segmentBytes) {
     const limit = config.segmentBytes
     return rejected(RECORD_LIST_TOO_LARGE, `The record batch has ${stored.length} bytes, but the topic's segment.bytes is ${limit}`)

@@ -23,7 +23,7 @@ export function segmentBytesOf({ config, shared }: LogState): number {
   return Math.min(config.segmentBytes, shared.segmentLimit.bytes)
 }
 
-/** Compaction leaves the active segment alone, so max.compaction.lag.ms limits the segment's age too. */
+/** The age at which the active segment rolls. Only closed segments are compacted, so max.compaction.lag.ms limits this age too. */
 function longestMs({ cleanupPolicy, segmentMs, maxCompactionLagMs }: LogConfig): number {
   return cleanupPolicy.includes('compact') ? Math.min(segmentMs, maxCompactionLagMs) : segmentMs
 }

@@ -98,9 +98,9 @@ const UNPACKED_PER_MESSAGE_BYTE = 16
 const UNPACKED_PER_PACKED_BYTE = 64
 const MAX_UNPACKED_BYTES = 32 * 1024 * 1024
 const MAX_UNPACKED_PER_MESSAGE_BYTE = 32
-/** Each batch raises its request's limit on decompressed bytes by this many times its compressed size. */
+/** A produce request has a budget of decompressed bytes. Each compressed byte in the request adds this many bytes to the budget. */
 const GRANTED_PER_PACKED_BYTE = 32
-/** A batch that must be compressed again may have at most this many times max.message.bytes uncompressed, because compression is slow. */
+/** Compression is slow, so the leader recompresses a batch only if its decompressed size is at most this many times max.message.bytes. */
 const REPACKED_PER_MESSAGE_BYTE = 16
 
 /**
@@ -320,7 +320,7 @@ function walk(b: Buffer, body: BatchBody, config: ValidateConfig, now: number): 
       if (keyNeeded && record.keySize < 0) {
         note(errors, record.index, 'A record of a compacted topic needs a key')
       } else if ((timestamp < oldest || timestamp > newest) && timestamp !== -1) {
-        // LogAppendTime accepts any timestamp. This one is beyond 2^53, so force a rebuild of the batch, which drops it.
+        // On a LogAppendTime topic, only a timestamp beyond 2^53 gets here. `consecutive = false` has the batch rebuilt without it.
         if (isStamped) consecutive = false
         else {
           badTimestamps = true
@@ -373,7 +373,7 @@ function levelOf(config: ValidateConfig, codec: Codec): number | undefined {
   return codec === CODEC_ZSTD ? config.compressionZstdLevel : undefined
 }
 
-/** @returns whether the batch changed, so that its checksum is no longer right */
+/** Sets the max timestamp and the timestamp type in the batch header. @returns true if the batch changed and needs a new checksum */
 function setTimestamp(b: Buffer, maxTimestamp: number, logAppendTime: boolean): boolean {
   if (batch.hasLogAppendTime(b, 0) === logAppendTime && batch.maxTimestamp(b, 0) === maxTimestamp) return false
   if (!Number.isSafeInteger(batch.baseTimestamp(b, 0))) batch.setBaseTimestamp(b, 0, maxTimestamp)
@@ -389,7 +389,7 @@ function tooLarge(size: number, config: ValidateConfig): Rejected {
   )
 }
 
-/** After MESSAGE_TOO_LARGE Java's producer splits the batch and sends the halves. */
+/** Rejects a batch that is too large to recompress. The code MESSAGE_TOO_LARGE makes Java's producer split the batch and retry. */
 function tooMuchToRepack(bodyBytes: number, config: ValidateConfig): Rejected {
   const limit = config.maxMessageBytes * REPACKED_PER_MESSAGE_BYTE
   return rejected(

@@ -20,11 +20,11 @@ import { discardUnwritten } from './full-disk.ts'
  */
 export const UNFLUSHED_WINDOW_BYTES = 8 * 1024 * 1024
 /**
- * Chunks whose average size is at most this are copied into one, which is cheaper to write, keep and send. A single chunk is copied too:
- * the hot tail would otherwise hold the whole request that it came with.
+ * If the buffers of a write average at most this size, they are copied into one buffer, which is cheaper to write, cache and send. Even a
+ * single small buffer is copied before it is cached, because it would otherwise keep its whole request in memory.
  */
 const SMALL_CHUNK_BYTES = 4096
-/** Above this count, small chunks are always concatenated before the write. For fewer chunks, the I/O layer does it more cheaply. */
+/** A write of more small buffers than this is always concatenated first. With fewer, leaving that to the I/O layer is cheaper. */
 const MANY_CHUNKS = 256
 /** Unflushed bytes after which any log is flushed, to bound recovery and the loss in a power cut. */
 const BACKGROUND_FLUSH_BYTES = 64 * 1024 * 1024

@@ -13,7 +13,7 @@ export interface ReadBounds {
   readonly endOffset: number
   /** The first batch is returned even if it is larger than maxBytes. */
   readonly minOneBatch: boolean
-  /** Whether offsets may be missing between batches; undefined: unknown. */
+  /** Whether compaction may have left offset gaps between batches. Only if this is false does the read check for consecutive offsets. */
   readonly hasGaps?: boolean
   /**
    * Set for followers, which also need the empty batches that compaction leaves. For consumers, empty batches are skipped if other batches
@@ -35,7 +35,7 @@ export interface LogSlice {
    * released is garbage-collected instead of reused.
    */
   readonly bufferRefs?: readonly Releasable[] | undefined
-  /** True if the slice was read for a follower, not for a consumer. */
+  /** True if these batches were read for a follower, not for a consumer. */
   readonly isForFollower?: boolean | undefined
 }
 
@@ -148,8 +148,8 @@ export async function walkFile(
 const MAGIC_AT = 16
 
 /**
- * Searches byte by byte for a valid header of a batch that ends within the file. Its checksum is not checked.
- * @returns its position; undefined if there is none
+ * Searches byte by byte for a valid header of a batch that ends within the file. The batch's checksum is not checked.
+ * @returns the header's byte position; undefined if there is none
  */
 export async function findHeader(file: DiskFile, from: number, fits: (baseOffset: number) => boolean): Promise<number | undefined> {
   for (; from + BATCH_HEADER_BYTES <= file.size; from += CHUNK_BYTES) {

@@ -71,15 +71,16 @@ export function cleanBatch(b: Buffer, p: number, rule: CleaningRule, mayBeEmpty:
   return rebuilt(b, p, body, survivors, setsHorizon ? rule.now + rule.deleteRetentionMs : undefined)
 }
 
-/** Removes all records of the batch. @returns as cleanBatch */
+/** Removes all records of the batch. @returns 'drop' unless `mayBeEmpty`; else the bare header, or undefined if it was already empty */
 export function withoutRecords(b: Buffer, p: number, mayBeEmpty: boolean): Buffer | 'drop' | undefined {
   if (!mayBeEmpty) return 'drop'
   return batch.recordCount(b, p) === 0 ? undefined : emptied(b, p)
 }
 
 /**
- * Expires a marker whose transaction has no batches left. The first cleaning sets its delete horizon, and a cleaning after that time drops
- * the marker. The result has the same meaning as that of `cleanBatch`.
+ * Expires a transaction marker whose transaction has no batches left. The first cleaning sets the marker's delete horizon, and a cleaning
+ * after that time drops the marker.
+ * @returns the rewritten marker; undefined if it is unchanged; 'drop' if it is removed
  */
 export function expireMarker(b: Buffer, p: number, rule: CleaningRule): Buffer | 'drop' | undefined {
   if (hasHorizon(b, p)) return rule.now < batch.baseTimestamp(b, p) ? undefined : 'drop'

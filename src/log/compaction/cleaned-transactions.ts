@@ -43,9 +43,9 @@ export class CleanedTransactions {
   }
 
   /**
-   * Removes aborted records, and expires markers that are no longer needed.
+   * Removes aborted records, and expires transaction markers that are no longer needed.
    * @param mayBeEmpty  keep the batch's header even if no record remains
-   * @returns 'records' if the caller must still compact the batch by key; otherwise the same values as `cleanBatch`
+   * @returns the rewritten batch; undefined if unchanged; 'drop' if removed; 'records' if the caller must still compact it by key
    */
   clean(b: Buffer, p: number, rule: CleaningRule, mayBeEmpty: boolean): Buffer | 'drop' | 'records' | undefined {
     if (!batch.isTransactional(b, p)) return 'records'

@@ -22,7 +22,7 @@ export interface Dirtiness {
   /** Exclusive end of the part that may be cleaned now: the base offset of a segment. */
   readonly endOffset: number
   readonly dirtyBytes: number
-  /** Share of dirtyBytes in the part that may be cleaned now, 0 to 1. */
+  /** The dirty ratio, 0 to 1: `dirtyBytes` divided by the size of all segments that may be cleaned now. */
   readonly ratio: number
   /** The oldest dirty record is older than max.compaction.lag.ms. */
   readonly isOverdue: boolean

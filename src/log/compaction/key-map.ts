@@ -14,9 +14,9 @@ const TWO_TO_32 = 0x1_0000_0000
 const SECRET_BYTES = 16
 
 export class KeyMap {
-  /** The offset of the last record that the map covers, inclusive; -1 if it covers none. */
+  /** The offset up to which record keys have been added to this map, inclusive; -1 before the first record. */
   latestOffset = -1
-  /** Decompressed bytes of the records that were looked up or put. Scans use it to measure their work. */
+  /** Total decompressed size of the records that compaction has examined. The scan uses it to decide when to yield to the event loop. */
   examinedBytes = 0
   readonly #slots: number
   readonly #maxSize: number
@@ -29,7 +29,11 @@ export class KeyMap {
   #h2 = 0
   #h3 = 0
 
-  /** @param o  bytes: size of the block. loadFactor: largest share of slots in use, below 1. secret: 16 random bytes */
+  /**
+   * @param o.bytes  memory for the hash table
+   * @param o.loadFactor  the fraction of the table that may be filled, below 1
+   * @param o.secret  16 random bytes that seed the hash function
+   */
   constructor(o: { bytes: number; loadFactor: number; secret: Buffer }) {
     assert(o.secret.length === SECRET_BYTES, `the hash secret has ${o.secret.length} bytes, expected ${SECRET_BYTES}`)
     this.#slots = Math.max(2, Math.floor(o.bytes / SLOT_BYTES))
@@ -70,7 +74,7 @@ export class KeyMap {
     return this.#offsets[this.#find(b, start, length) * SLOT_FLOATS + 2]! - 1
   }
 
-  /** The slot of this key, or the free slot where it belongs. Leaves the hash in #h0…#h3. */
+  /** Returns the key's position in the hash table, or the free position where it belongs. Leaves the key's hash in #h0…#h3. */
   #find(b: Buffer, start: number, length: number): number {
     this.#hash(b, start, length)
     const hashes = this.#hashes
@@ -117,7 +121,7 @@ function halfSipHash(b: Buffer, start: number, length: number, k0: number, k1: n
     } else {
       for (let i = (length & 3) - 1; i >= 0; i--) last |= b[p + i]! << (8 * i)
       word = last
-      // The last word, then both halves of the output: 1 + 3 + 3 rounds.
+      // 1 round mixes in the last input word. Then each 32-bit half of the hash takes 3 finalization rounds.
       rounds = 7
     }
     v3 ^= word

@@ -34,7 +34,7 @@ import { cleanedFileName, commitSwap, completeSwap } from './swap.ts'
 
 export interface CleaningLimits {
   readonly highWatermark: number
-  /** Memory for the map of keys. */
+  /** Memory for compaction's map from each record key to its newest offset. */
   readonly mapBytes: number
   readonly mapLoadFactor: number
   /** Limit for reads and writes together; Number.MAX_SAFE_INTEGER: no limit. */
@@ -80,7 +80,7 @@ export class LogCompaction {
     const { checkpoints, shared } = log
     return dirtinessOf(log.segments.slice(0, -1), log.config, {
       firstDirtyOffset: Math.max(checkpoints.cleanedTo, log.localStartOffset),
-      // A recovery would read records after the checkpoint again, so their files must not change.
+      // Compaction stops before the segment of the last checkpoint (`sealedOffset`), because crash recovery rescans the log from there.
       boundOffset: Math.min(highWatermark, log.producers.firstUnstableOffset ?? highWatermark, checkpoints.sealedOffset),
       now: shared.env.clock.wallTime(),
     })
@@ -166,7 +166,7 @@ export class LogCompaction {
     return new KeyMap({ bytes, loadFactor, secret: this.#log.shared.env.random.bytes(SECRET_BYTES) })
   }
 
-  /** Pass 1: puts the keys of the dirty part into the map. @returns false if the map filled up before the end */
+  /** Compaction's first pass: maps each key that is not yet compacted to its newest offset. @returns false if the map filled up early */
   async #fill(
     map: KeyMap,
     segments: readonly Segment[],
@@ -238,7 +238,7 @@ export class LogCompaction {
       await completeSwap(directory.disk, directory.path, { baseOffset, endOffset, others })
       log.segments = log.segments.flatMap(segment => (segment === group[0] ? [cleaned] : group.includes(segment) ? [] : [segment]))
       forgetCursors(log)
-      // The in-memory cache may still hold aborted records whose entries were just removed from the transaction index.
+      // Drop the cached batches. They may hold aborted records that the transaction index no longer lists, so consumers would read them.
       log.hotTail.dropBelow(endOffset)
       replaced()
       return true

@@ -32,7 +32,7 @@ export class Scanner {
   readonly #maxBytesPerSecond: number
   readonly #mustStop: () => boolean
   readonly #examinedBytes: () => number
-  /** Value of `#examinedBytes()` at the start of the current slice. */
+  /** Value of `#examinedBytes()` when the scan last yielded to the event loop. */
   #examinedBefore = 0
   #memory = Buffer.allocUnsafeSlow(CHUNK_BYTES)
   #bytes = 0
@@ -52,7 +52,7 @@ export class Scanner {
 
   /**
    * Visits the batches of a closed segment until `visit` returns false.
-   * @param sliced  called after each slice; the visited bytes stay valid until it has settled
+   * @param sliced  awaited after each run of visited batches. Their bytes may be overwritten afterwards
    * @throws DamagedLogError | Interrupted | UnreadableError
    */
   async run(

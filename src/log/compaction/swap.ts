@@ -21,14 +21,17 @@ export function swapFileName(baseOffset: number, endOffset: number): string {
   return `${digits(baseOffset)}-${digits(endOffset)}.swap`
 }
 
-/** Step 2, the commit point: renames `.cleaned` to `.swap`. Once this resolves, recovery completes the swap after a crash. */
+/** Commits a compacted file by renaming it from `.cleaned` to `.swap` (step 2 above). After a crash, recovery then finishes the swap. */
 export async function commitSwap(disk: Disk, directory: string, range: { baseOffset: number; endOffset: number }): Promise<void> {
   const { baseOffset, endOffset } = range
   await disk.rename(`${directory}/${cleanedFileName(baseOffset)}`, `${directory}/${swapFileName(baseOffset, endOffset)}`)
   await disk.syncDirectory(directory)
 }
 
-/** Steps 3 and 4: deletes the old files, and renames `.swap` to `.log`. @param others  names of the old files except for the first */
+/**
+ * Deletes the old segment files, and renames the compacted file from `.swap` to `.log` (steps 3 and 4 above).
+ * @param others  names of the old files except for the first, which the rename overwrites
+ */
 export async function completeSwap(
   disk: Disk,
   directory: string,

@@ -15,7 +15,7 @@ export interface FoundCatalog {
   readonly checkpoint: Checkpoint | undefined
   /** The log is compacted up to this offset. */
   readonly cleanedTo: number
-  /** Compaction has removed old records because their keys have newer records below this offset. */
+  /** End offset of the records whose keys compaction has collected in order to remove older records with the same keys. */
   readonly comparedTo: number
 }
 
@@ -31,7 +31,7 @@ export interface FoundFiles {
 const NODE_BYTES = 64 * 1024 * 1024
 const MIN_BYTES = 1024 * 1024
 const MAX_BYTES = 32 * 1024 * 1024
-/** Between two checkpoints the log grows by at least this many times the size of the producer state. */
+/** Each checkpoint writes a producer snapshot. To limit that cost, the next is due only after this many times its size was appended. */
 const PRODUCER_STATE_FACTOR = 20
 
 /** Sets the number of bytes between a log's checkpoints, by dividing NODE_BYTES among the logs that are being written to. */
@@ -56,7 +56,7 @@ interface Capture {
   readonly fileEdition: Edition
   readonly abortedCount: number
   readonly producerState: Buffer
-  /** True if captured at a segment roll. The producer snapshot is then kept for as long as `segment` exists. */
+  /** True if this checkpoint was taken at a segment roll. Its producer snapshot is then kept for as long as `segment` exists. */
   readonly isRoll: boolean
 }
 
@@ -111,8 +111,8 @@ export class Checkpoints {
   }
 
   /**
-   * Compaction has removed old records because their keys have newer records below this offset. Truncating below it could remove those
-   * newer records too (see `truncateLog`).
+   * End offset of the records whose keys compaction has collected in order to remove older records with the same keys. Truncating below
+   * this offset could remove the only remaining record of a key (see `truncateLog`).
    */
   get comparedTo(): number {
     return this.#comparedTo
@@ -162,7 +162,7 @@ export class Checkpoints {
     this.refreshCatalog(segments)
   }
 
-  /** Returns the operations that store the cleaner's offsets, the checkpoint, and the closed segments before the checkpoint. */
+  /** Returns the database writes that store compaction's progress, the checkpoint, and the closed segments before the checkpoint. */
   #putAll(segments: readonly Segment[]): KvOperation[] {
     const operations = [this.#putCleaned()]
     const stored = this.#stored

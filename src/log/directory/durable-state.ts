@@ -53,7 +53,7 @@ export interface DurableLogState {
   readonly epochs: StoredEpoch[]
   /** The version of the log's files (../segments/edition.ts). Undefined for a new log, or one that Ottla's first release created. */
   edition?: Edition
-  /** Compaction has removed old records because their keys have newer records below this offset. Undefined if not known. */
+  /** End offset of the records whose keys compaction has collected to remove older records with the same keys; undefined if unknown. */
   comparedTo?: number
   /**
    * An offset known to be flushed, stored at the last truncation or compaction. Even if the index database is lost, recovery knows that
@@ -64,7 +64,7 @@ export interface DurableLogState {
   highWatermark?: StoredHighWatermark
 }
 
-/** Offsets that are stored atomically with a new edition. An undefined offset keeps its stored value. */
+/** Offsets that are stored atomically with a new edition (version) of the log's files. An undefined offset keeps its stored value. */
 export type EditionOffsets = { readonly [Field in 'comparedTo' | 'flushedTo']?: number | undefined }
 
 const MARKS = ['created', 'loose', 'damaged', 'gaps', 'startLost', 'uncompared'] as const

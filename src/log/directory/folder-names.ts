@@ -55,7 +55,7 @@ export class FolderNames {
     return this.#existing.has(name)
   }
 
-  /** Names of folders that may exist. */
+  /** The sorted names of the log folders that may exist on disk. */
   all(): string[] {
     return [...this.#existing].sort()
   }

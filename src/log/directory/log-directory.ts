@@ -96,15 +96,15 @@ export class LogDirectory implements SegmentPlace {
   }
 
   /**
-   * Durably starts a new edition of the log's files before a truncation. This invalidates their entries in the index database.
-   * @param keptEndOffset  the records below this offset stay; undefined if none stay, or if that is unknown
+   * Durably stores a new edition (version) of the log's files before a truncation, so that older entries in the index database are stale.
+   * @param keptEndOffset  the records below this offset survive the truncation; undefined if none do, or if that is unknown
    */
   beginHistory(keptEndOffset: number | undefined, offsets: EditionOffsets): Promise<void> {
     const after = keptEndOffset === undefined ? undefined : { edition: this.catalog.edition, keptEndOffset }
     return this.#begin(newHistory(this.#random, after), offsets)
   }
 
-  /** Durably starts a new edition of the log's files before compaction replaces some. This invalidates their index entries. */
+  /** Durably stores a new edition (version) of the log's files before compaction replaces any, so that old index entries are stale. */
   beginRewrite(offsets: EditionOffsets): Promise<void> {
     const { edition } = this.catalog
     return this.#begin({ ...edition, rewrites: edition.rewrites + 1 }, offsets)

@@ -10,12 +10,15 @@ import { listIfThere, SET_ASIDE, sizeOfFolder } from './set-aside.ts'
 const DATABASE = /^(index|meta)\.damaged-\d+$/
 /** Matches the name of a whole segment file, or of a segment's tail that was copied from a byte position on. */
 const SEGMENT = /^\d{20}\.log(\.from-\d+)?$/
-/** Bytes of batches that are held in memory at a time. */
+/** A segment file is read in parts of about this size, to limit memory use. */
 const PART_BYTES = 4 * 1024 * 1024
 const MAX_UNPACKED_BYTES = 1024 * 1024 * 1024
 
 export interface SetAsideEntry {
-  /** The folder's number in `logs/set-aside`, or a damaged database's name. Logs that share a number (up to 0.4.0) are `1/orders-0`. */
+  /**
+   * The entry's numbered folder in `logs/set-aside`, such as `1`, or a damaged database's name. Releases up to 0.4.0 could put several logs
+   * into one numbered folder. The name then includes the partition: `1/orders-0`.
+   */
   readonly name: string
   readonly path: string
   readonly sizeBytes: number

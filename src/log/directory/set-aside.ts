@@ -17,7 +17,7 @@ export class SetAside {
   readonly #maxBytes: number
   #next: number | undefined
 
-  /** @param maxBytes  no copy begins while the folder holds this much or more */
+  /** @param maxBytes  size limit of `logs/set-aside`. Once it is reached, no more records are copied there */
   constructor(disk: Disk, logsDirectory: string, maxBytes = Number.POSITIVE_INFINITY) {
     this.#disk = disk
     this.#root = `${logsDirectory}/${SET_ASIDE}`

@@ -7,7 +7,7 @@ import { COUNTS } from '../../limits/budgets.ts'
 import type { ProducerBatch } from '../batches/producer-batch.ts'
 import type { CompletedTransaction, ProducerState } from './producer-state.ts'
 
-/** Number of producers that each log may keep even when the node's limit is exceeded. */
+/** Number of producers that each log may remember even when the node-wide limit on producers is exceeded. */
 const LOG_SHARE = 1000
 
 export class ProducerBudget {

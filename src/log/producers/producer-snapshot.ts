@@ -33,7 +33,7 @@ export function encodeProducers(state: ProducerState): Buffer {
   return b
 }
 
-/** undefined when the bytes are damaged or of another version. The state is then rebuilt from the log. */
+/** Decodes a producer snapshot. Returns undefined if it is damaged or has another format version; the log must then be replayed. */
 export function decodeProducers(b: Buffer): ProducerState | undefined {
   if (b.length < HEADER_BYTES + 8 || b[0] !== VERSION || b.readUInt32BE(1) !== crc32c(b, HEADER_BYTES, b.length)) return undefined
   // The checksum is right, so encodeProducers wrote these bytes and no further check is needed.

@@ -51,9 +51,9 @@ export interface Producer {
   startSequence: number
   /** The last batches of this epoch, oldest first, at most REMEMBERED_BATCHES. */
   batches: readonly RememberedBatch[]
-  /** Epoch of the leader that stored the last batch; -1: unknown. Not in snapshots. */
+  /** Leader epoch of this producer's last batch; -1 if unknown. Producer snapshots do not store it. */
   leaderEpoch: number
-  /** The producer's last batches under the two previous partition leaders, oldest first, to detect late retries. Not in snapshots. */
+  /** The producer's last batches under the two previous partition leaders, oldest first, to detect late retries. Kept in memory only. */
   batchesOfFormerLeaders: readonly RememberedBatch[]
 }
 
@@ -296,9 +296,9 @@ function expectedSequence({ epoch, batches, startSequence }: Producer, epochOfBa
 }
 
 /**
- * A coordinator of transaction version 2 or later raises the epoch before each marker. So a marker with the known epoch is late or
- * repeated. It is accepted when the transaction has ended already (KAFKA-19999), and when the epoch is the largest one, which cannot be
- * raised.
+ * Decides whether a transaction marker may be appended. From transaction version 2 on, the coordinator bumps the producer epoch before each
+ * marker, so a marker with the producer's current epoch is late or a retry. Such a marker is accepted only if the producer has no open
+ * transaction (KAFKA-19999), or if the epoch is at its maximum and cannot be bumped.
  */
 function judgeMarker(producer: Producer, it: MarkerBatch, transactionVersion: number): Judgement {
   const repeated = it.producerEpoch === producer.epoch && (producer.transactionFirstOffset < 0 || producer.epoch === MAX_EPOCH)

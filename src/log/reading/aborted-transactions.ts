@@ -33,7 +33,7 @@ async function loadWithin(log: LogState, range: ReadRange): Promise<readonly Abo
   const found: AbortedTransaction[] = []
   for (const segment of segmentsFrom(log, range)) {
     if (segment.aborted.count === 0) continue
-    // This is a loop because an idle segment may evict its index again before the await returns.
+    // Check again after each load: an idle segment may drop its aborted transactions from memory before the await returns.
     while (!segment.aborted.isComplete) await completeAborted(log, segment)
     if (collect(segment, range, found)) break
   }
@@ -64,7 +64,7 @@ function collect({ aborted }: Segment, { startOffset, endOffset }: ReadRange, fo
   return false
 }
 
-/** Sorted by first offset, because clients take transactions from the front of the list as they read on. */
+/** Sorts aborted transactions by first offset, because consumers process the list from the front as their position advances. */
 function inOrder(found: AbortedTransaction[]): readonly AbortedTransaction[] {
   return found.sort((a, b) => a.firstOffset - b.firstOffset)
 }

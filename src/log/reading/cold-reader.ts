@@ -53,7 +53,8 @@ async function readOn(log: LogState, segments: readonly Segment[], o: ReadBounds
     if (slice.sizeBytes > 0) {
       return segment.truncationCount === truncationCount ? remember(log, o, slice, segment, cursor) : slice
     }
-    // If the read stopped inside the segment, nothing fits the bounds. Otherwise try the next segment: compaction may have left a gap.
+    // The read was empty. If it stopped inside the segment, the next batch exceeds the read's size or offset limit. If it reached the
+    // segment's end, compaction may have removed the requested offsets, so try the next segment.
     if (endPosition < segment.writtenBytes) break
   }
   return { chunks: [], sizeBytes: 0, nextOffset: o.offset }
@@ -76,13 +77,14 @@ export function forgetCursors({ reads }: LogState): void {
 /**
  * Caches the position where this read ended, for the reader's next fetch.
  * @param last  the reader's previous position; undefined on its first read
- * @returns the slice with an extra buffer reference. Its release means that the response was sent, and starts the read-ahead
+ * @returns `slice`, with an extra entry in `bufferRefs` if the read uses a buffer pool. The caller releases that entry once the response is
+ *   sent, which starts the read-ahead for a fast reader
  */
 function remember(log: LogState, o: ReadBounds, slice: ColdSlice, segment: Segment, last: ReadCursor | undefined): ColdSlice {
   const { reads } = log
   const { nextOffset, endPosition, bufferRefs = [] } = slice
   const { clock } = log.shared.env
-  // No read-ahead follows a batch larger than maxBytes: the next one may be as large, and only maxBytes would be reserved for it.
+  // Do not prefetch after a batch larger than maxBytes: the next batch may exceed maxBytes too, and a prefetch reserves only that much.
   const isFast = last !== undefined && clock.now() - last.at < FAST_READER_MS && slice.sizeBytes <= o.maxBytes
   const cursor: ReadCursor = { segment, position: endPosition, at: clock.now(), ahead: undefined }
   reads.cursors ??= new Map()
@@ -114,7 +116,7 @@ function readAhead(log: LogState, o: ReadBounds, { segment, position }: ReadCurs
   })
 }
 
-/** Whether the slice has only empty batches. */
+/** Whether none of the batches that were read holds a record. Compaction can leave such empty batches. */
 function isEmpty({ chunks }: LogSlice): boolean {
   for (const chunk of chunks) {
     for (let p = 0; p < chunk.length; p += batch.batchSize(chunk, p)) if (batch.recordCount(chunk, p) > 0) return false

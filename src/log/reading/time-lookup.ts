@@ -20,7 +20,7 @@ export interface OffsetRange {
   readonly endOffset: number
 }
 
-/** Limit of a stored batch after decompression. It was checked against a smaller limit when it was appended. */
+/** Limit for the decompressed size of a stored batch. Valid batches stay below it, because appends enforce a lower limit. */
 const MAX_UNPACKED_BYTES = 1024 * 1024 * 1024
 
 /** Finds the first record in the range whose timestamp is at least `timestamp`. @throws DamagedLogError */

@@ -50,7 +50,10 @@ export interface RecoveredLog extends FoundCatalog, FoundFiles {
 
 /** Number of files whose sizes are read concurrently. */
 const CHECKED_AT_ONCE = 16
-/** If a batch's leader epoch is ahead of the metadata by up to this much, recovery assumes stale metadata. Beyond it, a flipped bit. */
+/**
+ * If a batch's leader epoch exceeds the epoch in the cluster metadata by at most this much, recovery assumes that the metadata is stale. If
+ * it exceeds it by more, recovery assumes that the batch is damaged.
+ */
 const MAX_LOST_EPOCHS = 2 ** 16
 
 interface Damage {
@@ -91,7 +94,7 @@ class Recovery {
   readonly #config: LogConfig
   readonly #state: DurableLogState
   readonly #contents: CatalogContents
-  /** The entries of `contents` that are valid for the current files. */
+  /** The log's entries in the index database (`#contents`), without those that are stale. */
   #known: ValidEntries
   readonly #clean: boolean
   readonly #maxLeaderEpoch: number
@@ -164,7 +167,7 @@ class Recovery {
   }
 
   /**
-   * Whether the log continues past the checkpoint, which means that the checkpoint is stale. A later segment would be named after the
+   * Whether the log continues past the checkpoint, which makes the checkpoint stale. It looks for a segment file whose base offset is the
    * checkpoint's offset. If the log was empty, any segment file counts, because a follower's first batch may start below that offset.
    */
   async #continuesPast({ nextOffset, position }: Checkpoint, hasClosed: boolean): Promise<boolean> {
@@ -239,7 +242,7 @@ class Recovery {
     return this.#judge(names.length === 0)
   }
 
-  /** Finishes interrupted compaction swaps, and returns the log's file names. Returns none if the folder is missing or not this log's. */
+  /** Finishes compaction's interrupted file swaps, and lists the log's files. The list is empty if the log has no folder of its own. */
   async #openFolder(): Promise<readonly string[]> {
     const directory = this.#directory
     const found = await directory.identify()
@@ -291,7 +294,7 @@ class Recovery {
     const isShort = knownBytes > fileSize
     const from = isShort ? 0 : knownBytes
     if (known !== undefined && from > 0) segment.restore({ ...known, indexedFrom: from })
-    // The scan skips the start of this segment, so its producer state would be incomplete. The state is rebuilt afterwards.
+    // The scan skips this segment's first `from` bytes, and would miss their producers. So the producer state is rebuilt after the scan.
     if (this.#scanning && from > 0) this.#producers = undefined
     this.#startReplay(segment.endOffset)
     let hasUnknownAborts = false
@@ -494,7 +497,7 @@ class Recovery {
     // Sync the folder too, so that file creations and deletions are durable.
     if (this.#directory.exists) await this.#directory.syncDirectory(kept.length > 0 && !this.#state.marks.has('created'))
     for (const segment of kept) await segment.close()
-    // An epoch that begins exactly at the end stays, although it has no records yet.
+    // The `+ 1` keeps a leader epoch that starts exactly at the log end offset, and so has no records yet.
     if (this.#epochs.truncateFromEnd(endOffset + 1) || this.#epochsChanged) await this.#storeEpochs()
     return this.#result(endOffset, verdict, false)
   }
@@ -543,8 +546,8 @@ class Recovery {
 }
 
 /**
- * Returns the index entries that Ottla's first release wrote at shutdown, with only the newest producer snapshot. These entries have no
- * edition, so the caller must check that they match the files exactly.
+ * Returns the index entries that Ottla's first release wrote at shutdown, with only the newest producer snapshot. These entries do not say
+ * which version of the segment files they describe, so the caller must check that they match the files exactly.
  */
 function firstReleaseEntries(contents: CatalogContents): ValidEntries {
   const known = entriesValidFor(UNKNOWN, contents)

@@ -10,7 +10,10 @@ import { findHeader } from '../batches/walk.ts'
 
 /** Two offsets in the same segment differ by less than this. */
 const MAX_OFFSET_DELTA = 2 ** 31
-/** The largest tail that is read to test for a damaged length field. A larger tail with a plausible header counts as a batch. */
+/**
+ * To detect a damaged length field, the rest of the file is checksummed as one batch, if it has at most this size. If it is larger, a
+ * plausible header is enough to assume a whole batch.
+ */
 const MAX_GUESSED_BYTES = 128 * 1024 * 1024
 
 /**

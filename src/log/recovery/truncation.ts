@@ -75,7 +75,7 @@ export async function setAsideTail(log: LogState, upTo: number): Promise<string 
   const offset = truncationOffset(log, upTo)
   const at = segmentAt(segments, offset)
   const { position } = await findTruncationPoint(segments[at]!, offset)
-  // A segment that was just rolled has no file yet. Copying it would create one, and the writer would then skip the directory sync.
+  // Skip a just-rolled segment without a file. Copying would create the file, and the writer syncs the folder only for files it creates.
   const tail = segments.slice(at).filter(segment => segment.exists)
   try {
     return await directory.setAside.copyEnd(directory.folderName, tail, position)
@@ -143,7 +143,7 @@ export async function restartLog(log: LogState, start: LocalStart): Promise<void
   const { logStartOffset, localStartOffset: offset, epochs } = start
   await truncateLog(log, log.localStartOffset)
   await drainWrites(log)
-  // Any segments that remain after the truncation hold only records below the local start offset.
+  // Delete the segments that the truncation left. Their records are all below the local start offset, so nothing reads them.
   const { segments } = log
   resetState(log, { segments: [], logEndOffset: log.logEndOffset, producers: log.producers })
   checkpoints.drop(segments)

@@ -9,7 +9,7 @@ import type { BlockPlace } from './blocks.ts'
 
 /** How long a block that is not fully read is protected from eviction. An active consumer fetches again within this time. */
 const HOLD_MS = 2000
-/** A block counts for at least this much, so that the list of blocks stays short. */
+/** Each block is charged at least this many bytes of the cache's size, which limits the number of blocks that a lookup must search. */
 const LEAST_BYTES = 64 * 1024
 
 export interface Block {
@@ -82,7 +82,7 @@ export class BlockCache {
     if (this.#waiting.size > 0) this.#clock.turn(() => this.#admit())
   }
 
-  /** Calls `read` when there is memory, unless the block is loaded or being loaded. */
+  /** Returns the block from the cache or from a load in progress. Otherwise loads it with `read`, once the cache has free memory. */
   load(owner: Owner, place: BlockPlace, read: () => Promise<Block>): Promise<Block> {
     const lastOffset = place.endOffset - 1
     const known = entryIn(this.#entries, owner, lastOffset) ?? entryIn(this.#waiting, owner, lastOffset)
@@ -100,7 +100,7 @@ export class BlockCache {
     return loaded
   }
 
-  /** Frees the blocks of a closed log. Its queued loads are started, so that they fail at once without contacting the store. */
+  /** Frees a closed log's cached blocks. Its queued loads are started only to reject their readers: a closed log's load fails at once. */
   drop(owner: Owner): void {
     for (const entry of this.#entries) if (entry.owner === owner && entry.block !== undefined) this.#remove(entry)
     for (const entry of this.#waiting) if (entry.owner === owner && this.#waiting.delete(entry)) entry.admit()

@@ -16,7 +16,10 @@ export interface BlockPlace {
 
 type SegmentBounds = Pick<RemoteSegment, 'baseOffset' | 'endOffset' | 'sizeBytes'>
 
-/** The block that holds `offset`. It begins with the first index entry at or after a multiple of `blockBytes`. */
+/**
+ * Finds the block (the unit of download) that holds `offset`. The segment is split about every `blockBytes` bytes: each split is moved
+ * forward to the next index entry, so that blocks hold whole batches.
+ */
 export function blockAt(segment: SegmentBounds, index: readonly BatchPosition[], o: { offset: number; blockBytes: number }): BlockPlace {
   const numberOf = (position: number) => Math.floor(position / o.blockBytes)
   const number = numberOf(index.findLast(({ offset }) => offset <= o.offset)?.position ?? 0)

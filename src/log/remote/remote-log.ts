@@ -23,7 +23,7 @@ const MAX_LOADS = 16
 /** A failed load is cached for this long: readers get its error without a new request to the store. */
 const FAILURE_MS = 1000
 const WARNING_PAUSE_MS = 60_000
-/** A result is copied if its underlying buffer is more than this many times larger, so that it does not pin that buffer. */
+/** Batches are copied out of a buffer that is more than this many times their size, so that a small read does not keep it in memory. */
 const MAX_HELD_PER_BYTE = 4
 
 /** The view of the partition's local log that RemoteLog needs. */
@@ -114,7 +114,7 @@ export class RemoteLog {
     if (last === undefined) return
     try {
       if (last.key !== this.#stable?.key) this.#stable = { key: last.key, offset: (await this.describe(last)).stableOffset }
-      // After a truncation, new uploads replace segments that were already verified, and must be verified too.
+      // After a truncation the remote segments may end earlier than before. Move back, so that the segments uploaded next are verified.
       this.#verifiedOffset = Math.min(this.#verifiedOffset, last.endOffset)
       for (const segment of this.segments.filter(
         ({ endOffset }) => endOffset > Math.max(this.#verifiedOffset, this.log.localStartOffset),
@@ -127,7 +127,7 @@ export class RemoteLog {
     }
   }
 
-  /** The newest remote segment. Undefined unless a remote segment contains the local start offset. */
+  /** The newest remote segment; undefined if no remote segment holds the first local record, as when no local segment is uploaded yet. */
   get #lastCopy(): RemoteSegment | undefined {
     const { segments } = this
     return holderOf(segments, this.log.localStartOffset) === undefined ? undefined : segments.at(-1)
@@ -205,19 +205,23 @@ export class RemoteLog {
     } catch {}
   }
 
-  /** As PartitionLog.abortedWithin, for a range that begins before the local start offset. */
+  /** Returns the aborted transactions that may have records in the range, which starts in a remote segment. */
   abortedWithin(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]> {
     const block = this.#shared.blocks.find(this, range.startOffset)
     if (block === undefined || block.endOffset < range.endOffset) return this.#findAborted(range)
     return block.aborted.filter(transaction => overlaps(transaction, range))
   }
 
-  /** The first record in the range whose timestamp is at or after this one. @throws KafkaError KAFKA_STORAGE_ERROR */
+  /** The first record in the range whose timestamp is at least `timestamp`. @throws KafkaError KAFKA_STORAGE_ERROR */
   firstAtOrAfter(timestamp: number, range: ReadRange): Promise<TimestampedOffset | undefined> {
     return firstAtOrAfter(this, timestamp, range)
   }
 
-  /** The largest timestamp in the range, if it is at least `least`; else a smaller number. @throws KafkaError KAFKA_STORAGE_ERROR */
+  /**
+   * Finds the largest record timestamp in the range.
+   * @param least  segments with only older timestamps are skipped, so a result below `least` may not be the true maximum
+   * @throws KafkaError KAFKA_STORAGE_ERROR
+   */
   maxTimestampWithin(range: ReadRange, least: number): Promise<number> {
     return maxTimestampWithin(this, range, least)
   }

@@ -7,9 +7,12 @@ import { RemoteCounts } from './counts.ts'
 import { type LocalLog, RemoteLog, type SharedRemoteResources } from './remote-log.ts'
 import type { RemoteSegment, RemoteSource, SegmentDescription } from './source.ts'
 
-/** The block size is the cache size divided by `inCache`, within these bounds. Large blocks hide latency; small ones fit more readers. */
+/**
+ * Remote segments are downloaded in blocks of `least` to `most` bytes, sized so that `inCache` blocks fit the cache. Larger blocks need
+ * fewer requests; smaller blocks let the cache serve more readers.
+ */
 const BLOCK_BYTES = { least: 64 * 1024, most: 2 * 1024 * 1024, inCache: 20 }
-/** The cache of segment descriptions (their indexes) gets 1/8 of the memory, and blocks get the rest. */
+/** The indexes of remote segments get 1/8 of the cache's memory, and downloaded batches get the rest. */
 const DESCRIPTIONS_PART = 8
 /** Estimated memory of a cached SegmentDescription: bytes per index entry, and fixed overhead. */
 const DESCRIPTION_BYTES = { entry: 64, own: 512 }

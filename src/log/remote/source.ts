@@ -26,7 +26,7 @@ export interface SourcedLog {
 export interface RemoteRecords {
   /** The log start offset that a leader has recorded. The remote store may have deleted the records below it. */
   readonly logStartOffset: number
-  /** Oldest first. Each ends where the next one begins, unless segments are lost. */
+  /** The remote segments, oldest first. Each ends where the next one begins, unless segments are lost. */
   readonly segments: readonly RemoteSegment[]
   /** Records at or after this offset must stay on the local disk, even if they have been uploaded. */
   readonly keptOffset: number
@@ -56,7 +56,7 @@ export interface SegmentDescription {
   readonly index: readonly BatchPosition[]
   /** The aborted transactions whose marker lies in the segment, in the order of their markers. */
   readonly aborted: readonly AbortedTransaction[]
-  /** The first offset of the oldest transaction that is open at the segment's end; without one, the segment's end. */
+  /** First offset of the oldest transaction that is still open at the segment's end. If none is open, the segment's end offset. */
   readonly stableOffset: number
 }
 
@@ -64,6 +64,6 @@ export interface BatchPosition {
   /** Base offset of the batch. */
   readonly offset: number
   readonly position: number
-  /** Largest timestamp of the batches before it in this segment; -1 when there is none. */
+  /** Largest timestamp of the segment's batches before `position`; -1 when there is none. */
   readonly maxTimestampBefore: number
 }

@@ -1,5 +1,5 @@
-// Finds offsets by timestamp before the local start offset of a log. The rules are those of ../reading/time-lookup.ts. The largest
-// timestamps of the segments and of their index entries lead to the block, so a lookup usually loads one description and one block.
+// Finds offsets by timestamp in remote segments, as ../reading/time-lookup.ts does in local ones. Segments and index entries whose largest
+// timestamp is too small are skipped, so a lookup usually downloads only one segment's index and one block of batches.
 
 import * as batch from '../../protocol/batch.ts'
 import { firstInBatch, type OffsetRange, type TimestampedOffset, walkTimestamps } from '../reading/time-lookup.ts'
@@ -20,7 +20,7 @@ export async function firstAtOrAfter(remote: RemoteLog, timestamp: number, range
   return undefined
 }
 
-/** See RemoteLog.maxTimestampWithin. */
+/** Finds the largest timestamp of the remote records in the range. Segments whose timestamps are all below `least` are skipped. */
 export async function maxTimestampWithin(remote: RemoteLog, range: OffsetRange, least: number): Promise<number> {
   let max = -1
   for (const { segment, within } of [...partsOf(remote, range)].sort((a, b) => b.segment.maxTimestamp - a.segment.maxTimestamp)) {

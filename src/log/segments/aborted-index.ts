@@ -26,7 +26,7 @@ export class AbortedIndex {
   /** The entries in memory, ordered by marker offset. Entries with a marker below `#loadedFrom` may be missing. */
   #loaded: AbortedTransaction[] = []
   #loadedFrom = 0
-  /** Number of older entries that are not in memory, or UNKNOWN_COUNT. */
+  /** Number of the segment's aborted transactions that are not loaded into memory, or UNKNOWN_COUNT. */
   #missingCount = 0
   /** The first `#storedCount` entries are already in the index database. */
   #storedCount = 0
@@ -41,7 +41,7 @@ export class AbortedIndex {
     return this.#missingCount === 0
   }
 
-  /** The number of entries that are not in memory; UNKNOWN_COUNT when that is not known. */
+  /** Number of the segment's aborted transactions that are not loaded into memory, or UNKNOWN_COUNT. */
   get missingCount(): number {
     return this.#missingCount
   }
@@ -86,8 +86,8 @@ export class AbortedIndex {
   }
 
   /**
-   * Returns those of the first `upTo` entries that are not in the database yet, and marks them as stored. `first` is the index of the first
-   * returned entry.
+   * Returns the aborted transactions that still have to be written to the index database, and marks them as stored. Only the segment's
+   * first `upTo` are considered. `first` is the position of the first returned one in the segment's list.
    */
   takeUnstored(upTo: number): { readonly first: number; readonly entries: readonly AbortedTransaction[] } {
     const first = this.#storedCount

@@ -65,7 +65,7 @@ interface WithEdition {
 export interface Compacted {
   /** The log is compacted up to this offset. */
   readonly cleanedTo: number
-  /** Compaction has removed old records because their keys have newer records below this offset. */
+  /** End offset of the records whose keys compaction has collected in order to remove older records with the same keys. */
   readonly comparedTo: number | undefined
 }
 
@@ -92,10 +92,10 @@ export interface ValidEntries {
   readonly producerStates: readonly StoredProducerState[]
 }
 
-/** Format version of values that have no edition header, such as all values that Ottla's first release wrote. */
+/** Format version of database values that are not tagged with a version of the log's files. Ottla's first release wrote only these. */
 const VERSION = 1
 const VERSION_OF_EDITIONS = 2
-/** Starts at 3, because the first release stored bare snapshots, whose first byte is 1 or 2 (../producers/producer-snapshot.ts). */
+/** Format version of a producer snapshot's database value. 1 and 2 are taken: the first release's values start with those bytes. */
 const VERSION_OF_PRODUCERS = 3
 const EDITION_BYTES = 17
 const HISTORY_BYTES = 9
@@ -127,8 +127,8 @@ export function noCatalog(): CatalogContents {
 }
 
 /**
- * Filters out entries that describe another edition of the log's files. The cleaner's offsets and producer snapshots stay valid after
- * compaction, because they refer to offsets and not to file positions.
+ * Filters out the index database's entries that describe another edition (version) of the log's files. Compaction's progress and the
+ * producer snapshots stay valid after compaction, because they refer to offsets and not to file positions.
  */
 export function entriesValidFor(edition: Edition, contents: CatalogContents): ValidEntries {
   const { checkpoint, compacted, segments, producerStates } = contents
@@ -174,7 +174,7 @@ export class Catalog {
     this.#id = id
   }
 
-  /** Loads a segment's offset index. Pages that were written for another edition of the file are stale, and are ignored. */
+  /** Loads a segment's offset index. Ignores entries that were stored for another version of the file than `fileEdition`. */
   async loadIndex(segmentBase: number, endPosition: number, fileEdition: Edition): Promise<OffsetIndex> {
     const index = new OffsetIndex()
     for await (const [, value] of this.#entries(this.#pageRange(segmentBase))) {
@@ -212,8 +212,8 @@ export class Catalog {
   }
 
   /**
-   * Deletes all of the log's keys, on a best-effort basis: the database may be damaged or the disk full. Leftover keys are harmless,
-   * because their edition no longer matches any files.
+   * Deletes all of the log's keys, on a best-effort basis: the database may be damaged or the disk full. Leftover entries are harmless,
+   * because they are tagged with a version of the log's files that no longer exists.
    */
   async clear(): Promise<void> {
     for (const kind of KINDS) {
@@ -261,7 +261,7 @@ export class Catalog {
     return { type: 'delete', key: this.#key(SEGMENT, segmentBase) }
   }
 
-  /** Returns the write for the unstored index entries before `beforePosition`, and marks them as stored. */
+  /** Returns the database write for the segment's new offset index entries below `beforePosition`, and marks them as stored. */
   putPage({ baseOffset, loadedIndex: index, fileEdition }: IndexedSegment, beforePosition: number): KvOperation[] {
     const from = index.storedCount
     const to = index.countBefore(beforePosition)
@@ -271,7 +271,7 @@ export class Catalog {
     return [{ type: 'put', key: this.#keyWithin(PAGE, baseOffset, index.positionAt(from)), value }]
   }
 
-  /** Returns the write for the unstored entries among the segment's first `count` aborted transactions, and marks them as stored. */
+  /** Returns the database write for the segment's first `count` aborted transactions, minus those already stored. Marks them as stored. */
   putAborted({ baseOffset, aborted, fileEdition }: SegmentWithAborted, count: number): KvOperation[] {
     const { first, entries } = aborted.takeUnstored(count)
     if (entries.length === 0) return []
@@ -305,7 +305,7 @@ export class Catalog {
     }
   }
 
-  /** `abortedCount` comes last, so that older releases, which do not know it, can still read the other numbers. */
+  /** Encodes a value of the index database. `abortedCount` comes last, so that releases without that field can still read the rest. */
   #encodeValue(numbers: readonly number[], of?: Pick<ClosedSegment, 'fileEdition' | 'abortedCount'>): Buffer {
     const all = of === undefined ? numbers : [...numbers, of.fileEdition.history, of.fileEdition.rewrites, of.abortedCount]
     return Buffer.concat([encodeEdition(this.edition), encodeNumbers(all).subarray(1)])
@@ -339,8 +339,8 @@ function ignoreIfUnreadable(error: unknown): void {
 }
 
 /**
- * Whether a failed write to the index may be ignored, because the disk is full or the database is damaged. The next opening then reads more
- * of the segment files.
+ * Whether a failed write to the index database may be ignored: true if the disk is full or the database is damaged. The database is only a
+ * cache, so the next recovery just scans the records that it does not cover.
  */
 export function isIgnorableIndexError(error: unknown): boolean {
   return isFullDisk(error) || (error instanceof EnvError && error.code === 'ECORRUPT')
@@ -364,7 +364,7 @@ function encodeEdition({ history, rewrites }: Edition): Buffer {
   return bytes
 }
 
-/** Reads the edition from a value's header. Returns undefined for an unknown format version; the value is then rebuilt. */
+/** Reads which edition (version) of the log's files a database value describes. Returns undefined if the value's format is unknown. */
 function editionIn(bytes: Buffer): Edition | undefined {
   if (bytes[0] === VERSION) return UNKNOWN
   if (bytes[0] !== VERSION_OF_EDITIONS || bytes.length < EDITION_BYTES) return undefined

@@ -16,15 +16,15 @@ import type { Random } from '../../env/env.ts'
 export interface Edition {
   /** A random id that changes whenever the log is truncated or emptied. */
   readonly history: number
-  /** Number of times that compaction has replaced files since `history` changed. */
+  /** Number of times that compaction has replaced segment files since the log was last truncated or emptied. */
   readonly rewrites: number
-  /** Previous values of `history`, newest first. The records below `keptEndOffset` have survived all truncations since then. */
+  /** The log's `history` ids before its latest truncations, newest first. Each id's records below `keptEndOffset` were never truncated. */
   readonly earlier: readonly { readonly history: number; readonly keptEndOffset: number }[]
 }
 
-/** Used for logs that Ottla's first release created, because that release stored no edition. */
+/** The edition (version of the files) that is assumed for a log from Ottla's first release, which stored none. */
 export const FIRST_RELEASE_EDITION: Edition = { history: 0, rewrites: 0, earlier: [] }
-/** Used for index entries that Ottla's first release wrote. They have no edition, so they may be stale. */
+/** The edition of index entries from Ottla's first release. They do not say which version of the files they describe, so may be stale. */
 export const UNKNOWN: Edition = { history: -1, rewrites: 0, earlier: [] }
 
 const RANDOM_BYTES = 6

@@ -9,19 +9,19 @@ import type { BufferRef } from '../../util/buffer-pool.ts'
 import { findWholeBatches, type LogSlice, type ReadBounds } from '../batches/walk.ts'
 import type { WrittenGroup } from './write-queue.ts'
 
-/** Memory overhead of one chunk: an array slot and a Buffer object. */
+/** Memory overhead of each cached buffer of batches: an array element and a Buffer object. */
 const CHUNK_OVERHEAD_BYTES = 160
-/** Chunks whose average size is at most this are returned as one copy, which is cheaper to send than many small ones. */
+/** If the cached buffers that a read returns average at most this size, they are copied into one buffer, which is cheaper to send. */
 const SMALL_CHUNK_BYTES = 4096
-/** Arrays are shortened once they have this many evicted slots at the front. */
+/** Eviction leaves unused elements in the cache's arrays. They are removed in bulk, once there are at least this many. */
 const COMPACT_FROM = 256
 
 /** New batches are cached for this long after a consumer last read to the end of the log. */
 const WANTED_MS = 5000
 
 /**
- * Bounds the memory that all hot tails of a node hold. A chunk may be a small part of a large request and still keeps all of that request
- * in memory, so the size of the request counts.
+ * Limits the memory of a node's hot tails, the caches of each log's newest batches. A cached batch keeps the whole buffer of its request in
+ * memory, so the size of that buffer counts towards the limit.
  */
 export class HotTailBudget {
   readonly #findLimit: () => number
@@ -29,10 +29,10 @@ export class HotTailBudget {
   #bytes = 0
   /** Number of cached chunks in each underlying ArrayBuffer. An ArrayBuffer counts towards the budget only once. */
   readonly #chunkCounts = new Map<ArrayBufferLike, number>()
-  /** The eviction queue, oldest first. It has one slot per chunk, which points to the hot tail that holds the chunk. */
+  /** The eviction queue: for each cached buffer of batches, oldest first, the log's cache that holds it. */
   #owners: HotTail[] = []
   #head = 0
-  /** Number of slots in the eviction queue whose chunk has already been dropped. */
+  /** Number of entries in the eviction queue (`#owners`) whose batches are no longer cached. */
   #staleSlots = 0
 
   /** @param findLimit  returns the limit in bytes. It is slow, so it is not called until the first chunk is added */
@@ -60,7 +60,7 @@ export class HotTailBudget {
     }
   }
 
-  /** Called when a hot tail drops a chunk by itself. Its oldest slot in the eviction queue becomes stale, and is removed lazily. */
+  /** Called when `owner` drops cached batches other than by eviction. Its oldest entry in the eviction queue is then skipped later. */
   dropped(owner: HotTail, chunk: Buffer): void {
     this.removed(chunk)
     owner.staleSlots++
@@ -69,7 +69,7 @@ export class HotTailBudget {
     this.#head = 0
   }
 
-  /** Whether the owner's next slot in the eviction queue is stale. It decrements the counters, so call it once per slot, oldest first. */
+  /** Whether `owner`'s next eviction queue entry is for batches already dropped. Counts it off, so call once per entry, oldest first. */
   #isStale(owner: HotTail): boolean {
     if (owner.staleSlots === 0) return false
     owner.staleSlots--
@@ -77,7 +77,7 @@ export class HotTailBudget {
     return true
   }
 
-  /** Subtracts a chunk's memory from the bytes in use. */
+  /** Subtracts a buffer that is no longer cached from the bytes in use. */
   removed({ buffer }: Buffer): void {
     const left = this.#chunkCounts.get(buffer)! - 1
     if (left > 0) this.#chunkCounts.set(buffer, left)
@@ -92,12 +92,12 @@ export class HotTailBudget {
  */
 export type IsAwaited = () => boolean | { readonly from: number }
 
-/** Consecutive chunks of whole batches, oldest first. Chunk k covers the offsets from its base to the base of chunk k + 1. */
+/** The cache of one log's newest batches. It is a list of chunks (buffers of whole batches) in offset order, with none missing. */
 export class HotTail {
   readonly #budget: HotTailBudget
   readonly #clock: Clock
   readonly #isAwaited: IsAwaited | undefined
-  /** Number of slots in the budget's eviction queue whose chunks this tail has already dropped. */
+  /** Number of entries in the node's eviction queue for batches that this cache has already dropped. */
   staleSlots = 0
   /** Time when a consumer last read to the end of the log. */
   #endReadAt = Number.NEGATIVE_INFINITY
@@ -141,12 +141,12 @@ export class HotTail {
     }
   }
 
-  /** Whether a read at this offset (below the written end) can be served from here. */
+  /** Whether a read at `offset` can be served from this cache. */
   holds(offset: number): boolean {
     return this.#head < this.#chunks.length && offset >= this.#baseOffsets[this.#head]! && offset < this.#endOffset
   }
 
-  /** Caches the chunks of one write. The hot tail takes over their buffer references, and releases them later. */
+  /** Caches the batches of one disk write. The cache takes over `bufferRefs`, and releases them when it drops the batches. */
   pushAll(chunks: readonly Buffer[], bufferRefs: readonly (BufferRef | undefined)[], baseOffset: number, endOffset: number): void {
     let base = baseOffset
     for (let i = 0; i < chunks.length; i++) {
@@ -199,7 +199,7 @@ export class HotTail {
     return { chunks, sizeBytes, nextOffset, isForFollower, bufferRefs: this.#hold(first, nextOffset) }
   }
 
-  /** Retains the buffers of the chunks that a read returns: from chunk number `first` up to `endOffset`. The reader releases them. */
+  /** Keeps the buffers that a read returns from being reused: those from `#chunks[first]` up to `endOffset`. The reader releases them. */
   #hold(first: number, endOffset: number): BufferRef[] | undefined {
     let held: BufferRef[] | undefined
     for (let i = first; i < this.#chunks.length && this.#baseOffsets[i]! < endOffset; i++) {
@@ -212,7 +212,7 @@ export class HotTail {
     return held
   }
 
-  /** Drops every chunk that reaches `offset` or beyond. */
+  /** Drops every cached buffer that has a record at or after `offset`. */
   truncate(offset: number): void {
     while (this.#chunks.length > this.#head && this.#endOffset > offset) {
       this.#budget.dropped(this, this.#chunks.pop()!)
@@ -237,7 +237,7 @@ export class HotTail {
     this.#head = 0
   }
 
-  /** Drops all chunks that end at or below the offset. */
+  /** Drops the cached buffers whose records are all below `offset`. */
   dropBelow(offset: number): void {
     while (this.#head < this.#chunks.length && this.#baseOffsetAt(this.#head + 1) <= offset) {
       this.#budget.dropped(this, this.#chunks[this.#head]!)
@@ -245,7 +245,7 @@ export class HotTail {
     }
   }
 
-  /** Evicts the oldest chunk. HotTailBudget calls this when the node's hot tails exceed their memory limit. */
+  /** Evicts this log's oldest cached buffer. HotTailBudget calls this when the caches of all logs exceed the node's memory limit. */
   evictOldest(): void {
     if (this.#head === this.#chunks.length) return
     this.#budget.removed(this.#chunks[this.#head]!)
@@ -270,7 +270,7 @@ export class HotTail {
     return index < this.#baseOffsets.length ? this.#baseOffsets[index]! : this.#endOffset
   }
 
-  /** The last chunk whose base is at or before the offset. */
+  /** Returns the index of the last cached buffer whose base offset is at most `offset`. */
   #find(offset: number): number {
     let low = this.#head
     let high = this.#chunks.length

@@ -7,9 +7,7 @@ export interface IndexEntry {
   /** Offset of the batch at `position`, minus the segment's base offset. */
   readonly relativeOffset: number
   readonly position: number
-  /**
-   * Largest timestamp of the batches before it in this segment; -1 when there is none. It never decreases, so lookups by time can use it.
-   */
+  /** Largest timestamp of the segment's batches before `position`, or -1. It never decreases across entries, so it can be searched. */
   readonly maxTimestampBefore: number
 }
 
@@ -22,7 +20,7 @@ const NO_FLOATS = new Float64Array(0)
 
 export class OffsetIndex {
   #count = 0
-  // Allocated with the first entry: most segments of an idle node have none.
+  // These arrays are allocated when the first index entry is added, because most segments of an idle node have no entries.
   #relativeOffsets = NO_UINTS
   #positions = NO_UINTS
   #maxTimestamps = NO_FLOATS
@@ -53,7 +51,7 @@ export class OffsetIndex {
     return true
   }
 
-  /** The last entry at or before the offset. */
+  /** The last index entry at or before `relativeOffset`, which counts from the segment's base offset. */
   floor(relativeOffset: number): IndexEntry {
     let low = 0
     let high = this.#count
@@ -77,7 +75,7 @@ export class OffsetIndex {
     return this.#entry(low - 1)
   }
 
-  /** Drops the entries at or after this position. */
+  /** Drops the index entries that point to byte `position` of the segment file or beyond. */
   truncate(position: number): void {
     while (this.#count > 0 && this.#positions[this.#count - 1]! >= position) this.#count--
     this.#storedCount = Math.min(this.#storedCount, this.#count)
@@ -99,7 +97,7 @@ export class OffsetIndex {
     this.#storedCount = Math.min(count, this.#count)
   }
 
-  /** How many entries lie before this position. */
+  /** Counts the index entries that point before byte `position` of the segment file. */
   countBefore(position: number): number {
     let count = this.#count
     while (count > 0 && this.#positions[count - 1]! >= position) count--

@@ -88,7 +88,7 @@ export class OpenSegments {
   #closeOne(notThis: OpenSegment | undefined): void {
     for (const candidate of this.#used) {
       if (candidate === notThis) continue
-      // A pinned file cannot be closed. `noteUse` makes it a candidate again when it is unpinned.
+      // A file that the writer uses (pinned) cannot be closed. `noteUse` puts it back into `#used` when the writer is done with it.
       if (candidate.pinned) this.#used.delete(candidate)
       if (!candidate.idle) continue
       this.#used.delete(candidate)

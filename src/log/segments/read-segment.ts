@@ -21,7 +21,7 @@ const MAX_READ_BYTES = 4 * 1024 * 1024
 const MIN_READ_BYTES = 16 * 1024
 /** Maximum attempts of a read that races with truncations. After the last attempt the read returns no batches. */
 const MAX_READ_ATTEMPTS = 3
-/** A result is copied if its underlying buffer is more than this many times larger, so that it does not pin that buffer. */
+/** Batches are copied out of a buffer that is more than this many times their size, so that a small read does not keep it in memory. */
 const MAX_HELD_PER_BYTE = 4
 /** Extra bytes to read when the start position comes from the sparse index, which may point before the requested batch. */
 const SEARCH_BYTES = 32 * 1024
@@ -54,7 +54,7 @@ async function readOnce(segment: Segment, o: ReadBounds, exactPosition: number |
   try {
     return await readFrom(segment, o, hint, exactPosition !== undefined)
   } catch (error) {
-    // The index entry may be wrong, so the search begins at the start of the segment.
+    // The damage may be only a wrong start position (`hint`), so retry from the start of the segment.
     if (hint > 0 && error instanceof DamagedLogError) return readFrom(segment, o, 0, false)
     throw error
   }
@@ -97,7 +97,7 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
         position += step.bytes
         continue
       }
-      // The batch that holds the offset lies at `position`, and is too large for the chunk.
+      // The requested batch starts at `position`, but is longer than the bytes just read. Read it again at its full size.
       if (step.sizeBytes > to - position) throw new DamagedLogError(`${segment.path} has an incomplete batch at byte ${position}`)
       const whole = await readAt(step.sizeBytes)
       return sliceOf(whole, batch.lastOffset(whole.bytes, 0) + 1, position + step.sizeBytes)
@@ -132,7 +132,7 @@ type Step =
   | { readonly type: 'further'; readonly bytes: number }
   | { readonly type: 'large'; readonly sizeBytes: number }
 
-/** Decides how to go on after a chunk was read. @throws DamagedLogError */
+/** Decides from the bytes just read whether to return batches, read on, reread one large batch, or stop. @throws DamagedLogError */
 function nextStep(chunk: Buffer, o: ReadBounds, at: { isHint: boolean; path: string; position: number }): Step {
   if (at.isHint && headerFault(chunk, 0) === undefined && batch.baseOffset(chunk, 0) > o.offset) {
     throw new DamagedLogError(`${at.path} has offset ${batch.baseOffset(chunk, 0)} at byte ${at.position}, expected at most ${o.offset}`)
@@ -159,7 +159,10 @@ function checkOrder(chunk: Buffer, start: number, { offset, path }: { offset: nu
   }
 }
 
-/** Verifies the checksum of a batch that seems to reach `o.endOffset`. A damaged last offset would otherwise stall readers silently. */
+/**
+ * Verifies the checksum of a batch that a read leaves out because its last offset is at or beyond `o.endOffset`. If that offset is damaged,
+ * readers would otherwise get empty responses for ever, and no error.
+ */
 function checkEnd(chunk: Buffer, p: number, o: ReadBounds): void {
   if (p + BATCH_HEADER_BYTES > chunk.length || batch.lastOffset(chunk, p) < o.endOffset) return
   if (p + batch.batchSize(chunk, p) <= chunk.length && !batch.crcIsValid(chunk, p))

@@ -54,7 +54,7 @@ export class Segment {
   pinned = false
   /** Incremented by each truncation. A reader compares it before and after a read to detect a concurrent truncation. */
   truncationCount = 0
-  /** The log's edition (edition.ts) when this file was last created, truncated or compacted. Index pages with another edition are stale. */
+  /** This file's version, set when it is created, truncated or compacted. Index entries stored for another version are stale. */
   fileEdition: Edition
   /** Random jitter that is subtracted from segment.ms for this segment. */
   readonly jitterMs: number

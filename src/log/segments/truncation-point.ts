@@ -6,9 +6,9 @@ import type { Segment } from './segment.ts'
 
 export interface TruncationPoint {
   readonly position: number
-  /** The offset after the last batch that stays; the segment's base offset when none stays. */
+  /** The segment's end offset after the truncation; its base offset if no batch survives. */
   readonly endOffset: number
-  /** The largest timestamp of the batches that stay. */
+  /** The largest timestamp of the segment's batches that survive the truncation. */
   readonly maxTimestamp: number
 }
 

@@ -52,7 +52,7 @@ export interface LogState {
   /** The offset of the next record. */
   logEndOffset: number
   readonly writer: WriterState
-  /** The newest bytes, in memory. */
+  /** The in-memory cache of the log's newest batches. */
   readonly hotTail: HotTail
   readonly reads: ReadState
   readonly checkpoints: Checkpoints
@@ -68,14 +68,15 @@ export interface LogState {
   isCreated: boolean
   /** True if compaction may have left offset gaps between batches. */
   hasGaps: boolean
-  /** Caps the ackable offset at the log's first offset gap until the flag `gaps` is durable (see `noteGap`). Otherwise Infinity. */
+  /**
+   * Records from this offset on are not acknowledged yet. It is the start of the log's first offset gap until `meta` durably says that the
+   * log may have gaps, because recovery would treat the gap as damage. Otherwise Infinity.
+   */
   gapBarrier: number
   readonly loose: LooseMark
   /** True if the log's first segments were lost, so that its start offset is too high. Stored as the flag `startLost`. */
   hasLostStart: boolean
-  /**
-   * True from when this leader starts to check whether another replica has a more complete log, until that check ends. Stored in `meta`.
-   */
+  /** True while this leader has not finished checking whether another replica has records that it lacks. Stored in the `meta` database. */
   isUncompared: boolean
 }
 
@@ -112,7 +113,7 @@ export interface EpochWrites {
   /** Number of writes in progress. At 0, all of the log's leader epochs are durable. */
   count: number
   hasFailed: boolean
-  /** Called when `count` is 0 again, or a write failed. */
+  /** Callbacks to run once all writes of leader epochs have finished, or one has failed. */
   waiting: (() => void)[]
 }
 
@@ -121,12 +122,15 @@ export interface EpochWrites {
  * records. ackable.ts has the rules.
  */
 export interface LooseMark {
-  /** True if the topic's flush.messages is not 1. Unflushed records are then acknowledged as soon as the flag is durable. */
+  /** True if flush.messages is not 1. The log then acknowledges unflushed records, once it has durably recorded that it does so. */
   isWanted: boolean
-  /** True if the flag is stored, or its write is in progress. */
+  /** True if the flag `loose` (a crash may lose acknowledged records) is stored in the `meta` database, or is being written. */
   isMarked: boolean
   isDurable: boolean
-  /** The written offset when flush.messages changed back to 1. The flag is cleared once the log is flushed up to this offset. */
+  /**
+   * Records below this offset may have been acknowledged unflushed, before flush.messages changed back to 1. Once they are flushed, a crash
+   * cannot lose them, and the flag `loose` is cleared.
+   */
   acknowledgedTo: number
 }
 

@@ -40,7 +40,7 @@ export function changeEpochs(log: LogState, change: (epochs: LeaderEpochs) => vo
       progressed(log)
     },
     (error: Error) => {
-      // `count` is not decremented, so that no checkpoint is stored for records whose leader epoch is not durable.
+      // The failed write still counts as in progress. That blocks checkpoints, which must not cover records whose epoch is not durable.
       epochWrites.hasFailed = true
       failLog(log, error)
       wake(log)
