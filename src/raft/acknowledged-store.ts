@@ -10,11 +10,14 @@ const KEY = Buffer.from('raft/acknowledged')
 const ACKNOWLEDGED = 3
 const VERSION = 1
 /**
- * Minimum interval between two separate writes of the offsets. The next synced write must first flush such a write (`Kv.batch`), so writing
- * the offsets after every metadata change would make each change wait for two flushes.
+ * Minimum interval between two writes that store only the acknowledged and committed offsets. The database must flush such a write before
+ * its next synced write. So without this interval, each metadata change would wait for two flushes.
  */
 const PAUSE_MS = 500
-/** If a synced write takes longer than `afterMs`, separate writes pause for `times` as long, to keep the disk free during a failover. */
+/**
+ * After a synced write that took more than `afterMs`, the offsets get no write of their own for `times` × that duration. This keeps a slow
+ * disk free for votes and entries during a failover.
+ */
 const SLOW_DISK_PAUSE = { afterMs: 100, times: 4 }
 
 export interface StoredOffsets {
@@ -24,7 +27,7 @@ export interface StoredOffsets {
 }
 
 export class AcknowledgedStore {
-  /** A wrapper around the `meta` database that adds the changed offsets to every synced write. */
+  /** A wrapper around the `meta` database. Each synced write also stores the acknowledged and committed offsets, if they have changed. */
   readonly meta: Kv
   readonly #meta: Kv
   readonly #clock: Pick<Clock, 'now'>
@@ -32,7 +35,7 @@ export class AcknowledgedStore {
   #isWritten = true
   #writing: Promise<void> | undefined
   #pausedUntil = Number.NEGATIVE_INFINITY
-  /** True if the last synced write was slow. The offsets are then synced at once, so that the next vote or entry need not flush them. */
+  /** True if the last synced write was slow. `save` then syncs its own writes, so that the next vote or append need not flush them. */
   #isDiskSlow = false
 
   private constructor(meta: Kv, clock: Pick<Clock, 'now'>, read: StoredOffsets) {
@@ -54,8 +57,8 @@ export class AcknowledgedStore {
   }
 
   /**
-   * Call it after every step. It writes only if something has changed, one write at a time and with a pause after each.
-   * A later call writes what has changed meanwhile.
+   * Stores the offsets if they have changed. The driver calls this after every Raft step.
+   * During a write, and for a pause after it, a change is left for a later call to store.
    * @param failed  called after a failed write, unless the disk is full
    */
   save(latest: StoredOffsets, failed: (error: Error) => void): void {
@@ -106,7 +109,7 @@ function isSame(a: StoredOffsets, b: StoredOffsets): boolean {
   )
 }
 
-/** Data that cannot be read counts as empty. */
+/** Decodes the stored offsets. A missing value, or one of an unknown type or version, gives no offsets. @throws PackError */
 function decode(bytes: Buffer | undefined): StoredOffsets {
   const stored = bytes === undefined ? undefined : unpack(bytes, 'acknowledged offsets of the voters')
   const [voters, own] = stored?.type === ACKNOWLEDGED && stored.version === VERSION ? stored.fields : []

@@ -166,7 +166,7 @@ function packBatch({ baseOffset, epoch, payloads, mark }: EntryBatch): Packable 
   return mark === undefined ? [baseOffset, epoch, payloads] : [baseOffset, epoch, payloads, mark]
 }
 
-/** Reads the fields one after another and checks their types. */
+/** Reads the fields of a received message one after another, and checks their types. */
 class Fields {
   readonly #fields: readonly Unpacked[]
   #next = 0
@@ -184,7 +184,7 @@ class Fields {
     return countOf(this.#take())
   }
 
-  /** A node id, or -1. */
+  /** Reads the next field as a node id, which may be -1 for no node. */
   id(): number {
     return idOf(this.#take())
   }

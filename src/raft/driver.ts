@@ -57,7 +57,7 @@ export interface RaftDriverOptions {
   /** The node's data directory, which contains the vote file. */
   readonly directory: string
   readonly meta: Kv
-  /** Called if a write of the vote file finds the disk full. Pass the same function with which `meta` was opened. */
+  /** Called if a write of the vote file finds the disk full; true retries the write. Must be the callback that the `meta` database uses. */
   readonly whenFull?: WhenFull
   readonly nodeId: number
   readonly directoryId: string
@@ -68,15 +68,15 @@ export interface RaftDriverOptions {
   readonly transport: RaftTransport
   readonly fetchTimeoutMs: number
   readonly electionTimeoutMs: number
-  /** Allows this node to vote although its data directory is an old copy (core/acknowledged.ts). */
+  /** Allows this node to vote although it has lost committed entries, for example after a restore from a backup. */
   readonly acceptsOldCopy?: boolean
-  /** A random positive id of this process (`RaftOptions.mark`). */
+  /** A random positive id of this process. A leader stores it in the log, so that two leaders of the same epoch can be told apart. */
   readonly mark?: number
   /** True if a broker on this node acts on the committed entries. */
   readonly isBroker?: boolean
   /** Called repeatedly, inside a Raft step, while another node has a conflicting history of the log (core/history.ts). */
   readonly metOtherHistory?: (other: OtherHistory) => void
-  /** After this many entries, a snapshot of the state replaces the log. */
+  /** Number of log entries between two snapshots. Each snapshot replaces the entries before it. */
   readonly snapshotEveryEntries?: number | undefined
   /** Called once after a failed write or a bug. The node must then stop, because the contents of its disk are unknown. */
   readonly fail: (error: Error) => void
@@ -110,7 +110,7 @@ export class RaftDriver implements Quorum {
   #isStepping = false
   #timer: Timer | undefined
   #timerAt = Number.POSITIVE_INFINITY
-  /** The last message from each node that arrived before `start`, deferred until then. Dropping it would cost about 250 ms for a retry. */
+  /** Each node's last message that arrived before `start`, which handles it. If it were dropped, the retry would take about 250 ms. */
   readonly #early = new Map<number, () => void>()
   readonly #codec = new MessageCache()
   /** The newest connection of each node that has sent us a message. */
@@ -197,7 +197,7 @@ export class RaftDriver implements Quorum {
   get isOftenCutOff(): boolean {
     return isOftenCutOff(this.#state, this.#env.clock.now())
   }
-  /** The recurring delay of this node's timers and of the leader's responses, in milliseconds (src/env/lateness.ts). */
+  /** How late this node's timers and the leader's responses have repeatedly been, in milliseconds (src/env/lateness.ts). */
   get delayMs(): number {
     return delayOf(this.#state)
   }
@@ -280,12 +280,12 @@ export class RaftDriver implements Quorum {
     this.#step({ type: 'received', message })
   }
 
-  /** The node's process has ended, or another process has replaced it. */
+  /** Called when the process of peer `nodeId` has exited: its address refuses connections, or a new process listens there. */
   peerLost(nodeId: number, why: 'refused' | 'restarted'): void {
     this.#step({ type: 'peerLost', nodeId, why })
   }
 
-  /** There is a new connection to the node. Earlier messages may be lost. */
+  /** Called when a new connection to peer `nodeId` is open. Messages on the previous connection may have been lost. */
   peerConnected(nodeId: number): void {
     this.#step({ type: 'peerConnected', nodeId })
   }
@@ -295,9 +295,7 @@ export class RaftDriver implements Quorum {
     this.#step({ type: 'hinted', epoch: hint.epoch, leaderId: hint.leaderId, committedOffset: hint.committedOffset })
   }
 
-  /**
-   * Checks that this node is still the leader. Resolves to true once a majority has confirmed it after this call, or to false if it is not.
-   */
+  /** Checks that this node still leads. Resolves to true once a majority confirms that after this call, or to false if it does not lead. */
   confirm(): Promise<boolean> {
     if (!this.isLeader) return Promise.resolve(false)
     return new Promise(settle => {
@@ -306,7 +304,10 @@ export class RaftDriver implements Quorum {
     })
   }
 
-  /** Call it before computing a large metadata change. Resolves when a majority has been told, or when this node is not the leader. */
+  /**
+   * Tells the other nodes to extend their timeouts, before a large metadata change blocks the event loop. Resolves when a majority has been
+   * told, or when this node is not the leader.
+   */
   async announceLargeChange(): Promise<void> {
     this.#step({ type: 'largeChange' })
     await this.confirm()
@@ -347,7 +348,7 @@ export class RaftDriver implements Quorum {
     while (this.#savingSnapshot !== undefined) await this.#savingSnapshot
     await prepare(await this.#store.read())
     if (this.#savingSnapshot !== undefined) return
-    // Suppress the error about an old copy: the log is about to shrink on purpose.
+    // The log is about to shrink on purpose. So do not log the error that this data directory has lost entries.
     this.#hasLoggedOldCopy = true
     this.#step({ type: 'historyGivenUp', voters: this.#options.voters })
   }
@@ -381,7 +382,7 @@ export class RaftDriver implements Quorum {
     if (this.#state.role === 'leader' && this.#state.epoch === epoch) this.#step({ type: 'proposed', proposals })
   }
 
-  /** Handles one event after another. The effects of one event may add the next one. */
+  /** Passes an event to the Raft core, and performs the effects. An event that such an effect raises is queued, and handled afterwards. */
   #step(event: RaftEvent): void {
     if (this.#phase !== 'running') return
     this.#events.push(event)
@@ -579,7 +580,7 @@ export class RaftDriver implements Quorum {
 
   #setTimer(): void {
     const at = nextDeadline(this.#state)
-    // A timer that is set for an earlier time does no harm. It is set again when it fires.
+    // Keep a timer that is already set for an earlier time. An early tick does no harm, and sets the timer again.
     if (at >= this.#timerAt) return
     this.#timer?.cancel()
     this.#timerAt = at
@@ -649,7 +650,7 @@ export class RaftDriver implements Quorum {
     this.#events = []
   }
 
-  /** A method, because the phase may change during any call and TypeScript would not notice. */
+  /** Not written inline, because TypeScript would narrow `#phase` after the first check, although any call may change it. */
   #isRunning(): boolean {
     return this.#phase === 'running'
   }

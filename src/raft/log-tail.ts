@@ -8,13 +8,13 @@ import type { EntryBatch } from './store.ts'
 const KEPT_BYTES = 1024 * 1024
 
 export class LogTail {
-  /** Without gaps, in offset order. */
+  /** The batches in memory, in offset order and without gaps. */
   #batches: EntryBatch[]
   #bytes = 0
   #endOffset: number
   #keptBytes = 0
 
-  /** @param batches  without gaps, up to `endOffset` */
+  /** @param batches  the newest batches of the log. They have no gaps, and the last one ends at `endOffset` */
   constructor(batches: readonly EntryBatch[], endOffset: number) {
     this.#batches = [...batches]
     this.#endOffset = endOffset
@@ -72,12 +72,12 @@ export class LogTail {
     return this.#batches.slice(begin, end)
   }
 
-  /** Keeps some older entries from now on, because another node may ask for them. */
+  /** From now on, keeps up to KEPT_BYTES of committed and flushed entries in memory, because another node may fetch them. */
   keepSome(): void {
     this.#keptBytes = KEPT_BYTES
   }
 
-  /** The start offset that the tail would have after trimming it to the size limit, if every batch could be evicted. */
+  /** The first offset that would remain in memory if the oldest batches were evicted until the size limit is met. */
   get boundedStartOffset(): number {
     let [first, bytes] = [0, this.#bytes]
     while (bytes > this.#keptBytes) bytes -= sizeOf(this.#batches[first++]!)

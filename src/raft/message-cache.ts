@@ -35,7 +35,7 @@ export class MessageCache {
   }
 }
 
-/** Compares plain data. Buffers are the same only if they are one object. */
+/** Deep equality of plain data. Buffers are compared by identity, not by content. */
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null || a instanceof Uint8Array) return false

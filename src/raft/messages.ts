@@ -1,6 +1,6 @@
 // The Raft messages between voters and observers. Each is a one-way message that may safely be lost, delayed, duplicated or reordered: a
 // response identifies its request, and a node that gets no response retries. The `type` of a response ends in `Answer`, as in
-// test/golden/nodes.
+// `voteAnswer`.
 // Sources: KIP-595 (Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch), KIP-630 (FetchSnapshot), KIP-996 (pre-vote).
 // Difference from Kafka: a follower reports its flushed offset separately from its fetch offset, so a fetch never waits for the disk.
 import type { Acknowledged } from './core/acknowledged.ts'
@@ -54,21 +54,21 @@ export interface Vote extends Envelope, LogAndVoter {
   readonly type: 'vote'
 }
 
-/** A granted vote is sent after it is on disk. */
+/** The response to a vote request. A voter that grants its vote saves it to disk before it responds. */
 export interface VoteResponse extends Envelope {
   readonly type: 'voteAnswer'
   readonly granted: boolean
   readonly leaderId: number
 }
 
-/** The sender leads `epoch`. Repeated for voters that do not fetch. */
+/** Announces that the sender is the leader of `epoch`. The leader resends it to voters that do not fetch. */
 export interface BeginQuorumEpoch extends Envelope {
   readonly type: 'beginQuorumEpoch'
   /** True if the leader is starting a large metadata change (core/large-changes.ts). Older releases do not send it. */
   readonly hasLargeChange?: boolean
 }
 
-/** The sender led `epoch` and has resigned. The first successor starts an election at once, the others one after another. */
+/** The leader of `epoch` has resigned. The first voter in `successors` starts an election at once, the others one after another. */
 export interface EndQuorumEpoch extends Envelope {
   readonly type: 'endQuorumEpoch'
   readonly successors: readonly number[]
@@ -81,7 +81,7 @@ export interface Fetch extends Envelope {
   readonly fetchOffset: number
   /** Epoch of the entry before `fetchOffset`; 0 at the very beginning. */
   readonly lastEpoch: number
-  /** At most `fetchOffset`. All entries before it would survive a power cut. */
+  /** The sender has flushed all entries before this offset to disk. At most `fetchOffset`. */
   readonly flushedOffset: number
   readonly highWatermark: number
   /** A summary of the sender's log (core/history.ts). Older releases do not send it. */
@@ -113,7 +113,7 @@ export interface FetchResponse extends Envelope {
   readonly lastEpoch: number
   readonly highWatermark: number
   /**
-   * The leader's largest epoch that is not above `lastEpoch`, and the end of that epoch in its log.
+   * The leader's largest epoch that is not above the request's `lastEpoch`, and the end of that epoch in the leader's log.
    * Null if the logs agree up to `fetchOffset`.
    */
   readonly diverging: { readonly epoch: number; readonly endOffset: number } | null
@@ -121,9 +121,9 @@ export interface FetchResponse extends Envelope {
   readonly snapshot: SnapshotId | null
   /** Complete batches, starting at `fetchOffset`. */
   readonly batches: readonly EntryBatch[]
-  /** The committed offset that each voter has flushed, the receiver included. Missing if none is known, and in older releases. */
+  /** For each voter, the highest committed offset that it has flushed. Omitted if none is known. Older releases do not send it. */
   readonly acknowledged?: readonly Acknowledged[]
-  /** The highest committed offset that any observer has stored (`History.usedOffset`). Missing if 0, and in older releases. */
+  /** Brokers have stored the committed entries before this offset, and may have acted on them. Omitted if 0, and by older releases. */
   readonly usedOffset?: number
   /**
    * Set if the receiver's log conflicts with the leader's in a way that truncation cannot fix (core/history.ts). The receiver must then
@@ -150,7 +150,7 @@ export interface SnapshotChunk extends Envelope {
   readonly type: 'snapshotChunk'
   readonly snapshot: SnapshotId
   readonly index: number
-  /** Number of chunks in the whole snapshot. 0 if the snapshot no longer exists; then the follower must fetch again. */
+  /** Number of pieces in which the snapshot is sent. 0 if the snapshot no longer exists: the follower then sends a normal fetch again. */
   readonly chunkCount: number
   readonly chunk: Uint8Array
 }

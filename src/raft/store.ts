@@ -93,7 +93,7 @@ export class QuorumStore {
     return this.#startOffset
   }
 
-  /** Resolves when the write is durable, with the vote in both the database and the vote file. Only one write may be in flight. */
+  /** Writes a vote, a truncation and new batches atomically, and resolves when they are durable. Only one write may be in flight. */
   async write({ vote, removed = [], append = [], endOffset }: LogWrite): Promise<void> {
     const operations: KvOperation[] = removed.map(base => ({ type: 'delete', key: logKey(base) }))
     for (const { baseOffset, epoch, payloads, mark } of append) {
@@ -257,7 +257,8 @@ export class QuorumStore {
       await this.#meta.batch([{ type: 'delete', key: SNAPSHOT_KEY }], { sync: true })
       return undefined
     }
-    // The older snapshot's last epoch is no longer stored, so `epoch` is a guess. That is safe only if no other voter compares epochs.
+    // The older snapshot's last epoch is no longer stored, so the epoch of the next batch stands in for it. That guess is safe only with a
+    // single voter, because no other voter then compares epochs with this log.
     if (readVoters(chunks[0])?.length !== 1) throw refusal
     const snapshot = { endOffset, epoch, chunks }
     await this.#meta.batch([snapshotOperation(snapshot)], { sync: true })

@@ -39,11 +39,14 @@ export interface RaftOptions {
   readonly fetchTimeoutMs: number
   /** An election without a winner is retried after a random time between one and two of these timeouts. */
   readonly electionTimeoutMs: number
-  /** The state on disk at the start. */
+  /** The Raft state that was read from disk at startup. */
   readonly durable: DurableState
-  /** Allows this node to vote although its data directory is an old copy (core/acknowledged.ts). Default: false. */
+  /** Allows this node to vote although it has lost committed entries, for example after a restore from a backup. Default: false. */
   readonly acceptsOldCopy?: boolean
-  /** A random positive id of this process. As leader, it stores the id in the first entry of its epoch (core/history.ts). Default: none. */
+  /**
+   * A random positive id of this process. A leader stores it in the first entry of its epoch, so that two leaders of the same epoch can be
+   * told apart (core/history.ts). Default: none.
+   */
   readonly mark?: number
   /** True if a broker on this node acts on the committed entries. Default: false. */
   readonly isBroker?: boolean
@@ -92,7 +95,7 @@ export type RaftEvent =
   | { readonly type: 'voteSaved'; readonly epoch: number; readonly votedFor: number }
   /** All entries before `endOffset` are on disk. `generation` is the log's truncation count at the start of the write. */
   | { readonly type: 'flushed'; readonly endOffset: number; readonly generation: number }
-  /** Leader only. Has no effect if `refusalOf` (core/membership.ts) returns a reason. */
+  /** Leader only. Adds or removes a voter, unless `refusalOf` (core/membership.ts) returns a reason to refuse the change. */
   | { readonly type: 'votersChanged'; readonly change: VoterChange }
   /** Leader only. Each proposal becomes one batch, and no payload is empty. The driver has computed their offsets from `log.endOffset`. */
   | { readonly type: 'proposed'; readonly proposals: readonly (readonly Uint8Array[])[] }
@@ -103,7 +106,7 @@ export type RaftEvent =
   | { readonly type: 'snapshotSaved'; readonly snapshot: SnapshotId; readonly startOffset: number; readonly startEpoch: number }
   /** A peer's process has exited. `refused`: its address refuses connections. `restarted`: a new process listens there. */
   | { readonly type: 'peerLost'; readonly nodeId: number; readonly why: 'refused' | 'restarted' }
-  /** There is a new connection to the node. Earlier messages may be lost, so they are repeated. */
+  /** A new connection to peer `nodeId` is open. The core resends its last message, which may have been lost with the old connection. */
   | { readonly type: 'peerConnected'; readonly nodeId: number }
   /**
    * A gossip hint: some node claims that `leaderId` leads `epoch`, and that all entries before `committedOffset` are committed. The hint
@@ -134,8 +137,8 @@ export type RaftEffect =
    */
   | { readonly type: 'truncate'; readonly endOffset: number; readonly generation: number }
   /**
-   * Remove the whole log. The state is now this snapshot (pass it to the listener), and the log continues at its end.
-   * Ends with `flushed` for this generation, like any write.
+   * Remove the whole log. Store this snapshot instead, and pass it to the listener. The log continues at the snapshot's end offset.
+   * When the snapshot is on disk, deliver a `flushed` event with this `generation`.
    */
   | { readonly type: 'installSnapshot'; readonly snapshot: SnapshotId; readonly chunks: readonly Uint8Array[]; readonly generation: number }
   /** Send the message now. It is dropped if it cannot be delivered. */
@@ -201,9 +204,9 @@ export interface RaftDescription {
     readonly nodeId: number
     readonly directoryId: string
     readonly isVoter: boolean
-    /** -1 if unknown. */
+    /** End offset of the replica's metadata log; -1 if unknown. */
     readonly logEndOffset: number
-    /** Monotonic milliseconds; undefined if unknown. */
+    /** Time of the replica's last fetch, in monotonic milliseconds; undefined if unknown. */
     readonly lastFetchAt: number | undefined
     readonly lastCaughtUpAt: number | undefined
   }[]

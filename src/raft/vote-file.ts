@@ -12,13 +12,13 @@ export interface Vote {
   /** Increases by one with every vote that is written. */
   readonly sequence: number
   readonly epoch: number
-  /** -1 if this node has not voted in this epoch. */
+  /** The node that got this node's vote in `epoch`; -1 if none did. */
   readonly votedFor: number
-  /** All entries before it were on disk when this vote was written. */
+  /** All log entries before this offset were on disk when this vote was written. */
   readonly logEndOffset: number
 }
 
-/** The two slots are this far apart, so that a write to one does not touch the disk sector of the other. */
+/** The file holds the last two votes, each in a *slot* of this size. So writing one vote does not touch the disk sector of the other. */
 const SLOT_BYTES = 4096
 const HEAD_BYTES = 8
 const VOTE = 1
@@ -33,14 +33,17 @@ export class VoteFile {
     this.#whenFull = whenFull
   }
 
-  /** @param whenFull  called if the disk is full (KvOpenOptions). On a copy-on-write file system, even overwriting a slot needs space */
+  /**
+   * Opens or creates the vote file.
+   * @param whenFull  called if the disk is full; true retries the write. On a copy-on-write file system, even an overwrite needs space
+   */
   static async open(disk: Disk, directory: string, whenFull?: WhenFull): Promise<VoteFile> {
     const path = `${directory}/vote`
     await disk.makeDirectory(directory)
     const file = await disk.open(path, 'readWrite').catch(async error => {
       if (!isMissing(error)) throw error
       const created = await disk.open(path, 'create')
-      // Both slots are allocated at once, so that a later vote needs no free space.
+      // Allocate the file at its full size now, so that writing a vote later needs no free space.
       await new Promise<void>((resolve, reject) => {
         created.write([Buffer.alloc(2 * SLOT_BYTES)], 0, failed => (failed === undefined ? resolve() : reject(failed)))
       })
@@ -53,7 +56,7 @@ export class VoteFile {
     return voteFile
   }
 
-  /** The newest valid slot; undefined if there is none. */
+  /** Reads the newest vote in the file that has a valid CRC; undefined if there is none. */
   read(): Promise<Vote | undefined> {
     return newestIn(this.#file)
   }

@@ -27,7 +27,7 @@ export function unpackEpochs(value: Unpacked | undefined): readonly MarkedEpoch[
   return value.map(([epoch, startOffset, mark]) => ({ epoch, startOffset, mark }))
 }
 
-/** The epochs in the first chunk of a snapshot; empty if it has none. @throws PackError */
+/** Reads the list of leader epochs that is stored at the start of a snapshot; empty if there is no such list. @throws PackError */
 export function readEpochs(chunk: Uint8Array | undefined): readonly MarkedEpoch[] {
   return chunk?.[0] === MARK ? unpackEpochs(unpack(chunk.subarray(1), 'voters in the metadata log').fields[1] ?? []) : []
 }

@@ -43,7 +43,7 @@ export class LogWriter {
   #generation = 0
   #running: Promise<void> | undefined
   #isStopped = false
-  /** True while a vote or a truncation is being written, and after such a write has failed. */
+  /** True while a vote or a truncation is being written, or if that write has failed. No local snapshot may be written meanwhile. */
   #mustComeFirst = false
 
   constructor(store: QuorumStore, options: WriterOptions) {
@@ -77,7 +77,10 @@ export class LogWriter {
     this.#queue.push({ ...o, type: 'truncate' })
   }
 
-  /** @param o.removed  base offsets of the batches that begin at or after the end of the snapshot */
+  /**
+   * Queues a snapshot from the leader, which replaces the whole log.
+   * @param o.removed  base offsets of the batches that begin at or after the end of the snapshot
+   */
   install(o: { readonly snapshot: SnapshotParts; readonly generation: number; readonly removed: readonly number[] }): void {
     this.#queue.push({ ...o, type: 'install' })
   }

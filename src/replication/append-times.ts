@@ -7,7 +7,7 @@ import type { LocalReplica } from './local-replica.ts'
 const SPACING_MS = 50
 
 export interface AppendTimesOptions {
-  /** Whether to sample this replica's appends. False if no other replica waits for it, for example while it catches up. */
+  /** Whether to measure this replica's append latency. False if no other replica waits for it, for example while it catches up. */
   readonly counts: (replica: LocalReplica) => boolean
   /** Called with the time that an append took until it was durable here, and the part of it in which the event loop was idle. */
   readonly durable: (waitMs: number, idleMs: number) => void
@@ -57,7 +57,7 @@ class Stopwatch {
     this.#o = options
   }
 
-  /** Returns how long the sampled append has waited; 0 if there is none. Drops the sample after a truncation or a new leader epoch. */
+  /** Milliseconds that the append being timed has waited; 0 if there is none. A truncation or a new leader epoch cancels the timing. */
   poll(): number {
     if (this.#timed === undefined) return 0
     const { replica, leaderEpoch, endOffset } = this.#timed

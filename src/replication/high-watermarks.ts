@@ -10,7 +10,10 @@ const SOON_MS = 20
 /** Minimum interval between two checkpoints. It grows by PAUSE_PER_PARTITION_MS for each partition in the last checkpoint. */
 const PAUSE_MS = 500
 const PAUSE_PER_PARTITION_MS = 0.2
-/** If a flush takes `leastMs` or longer, checkpoints are `flushes` flush times apart, because Raft's writes queue behind them. */
+/**
+ * On a disk whose flushes take `leastMs` or longer, the interval between checkpoints is `flushes` × the flush duration. More frequent
+ * checkpoints would delay the writes of the metadata log, which queue behind them.
+ */
 const SLOW_DISK_PAUSE = { leastMs: 300, flushes: 4 }
 
 export class HighWatermarks {

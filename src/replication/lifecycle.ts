@@ -17,30 +17,33 @@ export interface Lifecycle {
   brokerEpoch: number
   /** The desired state of the partition, from the metadata log; undefined if this broker must delete its replica. */
   wanted: PartitionImage | undefined
-  /** `unusable`: a read found corrupt data, or opening failed on a full disk. The log must be reopened. */
+  /** The state of the log. It is `unusable`, and must be reopened, after a read found corrupt data or opening failed on a full disk. */
   log: 'closed' | 'open' | 'unusable'
-  /** The leader, this broker or another, and its epoch; undefined: the replica neither leads nor follows. */
+  /** The leader (this broker or another) and leader epoch under which the replica runs; undefined if it neither leads nor follows. */
   role: { readonly leaderId: number; readonly leaderEpoch: number } | undefined
   /** The asynchronous operation in progress. Only one runs at a time. */
   work: LifecycleWork | undefined
-  /** True if something changed during the running operation, so `reconcile` must run again after it. */
+  /** True if something changed while the log was being opened, prepared or deleted. `reconcile` must then run again afterwards. */
   isDue: boolean
   /** Tracks a loss of records that the controller has not recorded yet. Until it has, the replica must not lead or follow. */
   loss: 'none' | 'unreported' | 'reporting'
-  /** The result of the last log recovery. The broker sends it to the controller when it registers. */
+  /**
+   * The result of the last log recovery, which the broker sends to the controller when it registers. `loose` is true if the log may lack
+   * records that were acknowledged before the restart.
+   */
   found: { readonly verdict: Verdict; readonly loose: boolean } | undefined
   /**
    * True once this broker has asked the controller for another leader, because the log cannot be opened on a full disk. It asks only once.
    * Otherwise the leadership would rotate for ever when all disks are full.
    */
   hasYielded: boolean
-  /** True if recovery found the log corrupt. When the next role starts, the remaining records are accepted as the whole log. */
+  /** True if recovery found the log corrupt. When the replica next leads or follows, the remaining records count as the whole log. */
   isCorrupt: boolean
   isClosed: boolean
 }
 
 export type LifecycleEvent =
-  /** The metadata log changed the partition, or something that it depends on. */
+  /** A metadata change affects the partition. `state` is its desired state; undefined if this broker must delete its replica. */
   | { readonly type: 'wanted'; readonly state: PartitionImage | undefined }
   | { readonly type: 'registered'; readonly brokerEpoch: number }
   | { readonly type: 'opened'; readonly verdict: Verdict; readonly loose: boolean }
@@ -51,7 +54,7 @@ export type LifecycleEvent =
   | { readonly type: 'deleted' }
   /** A read found corrupt data in the log. */
   | { readonly type: 'damaged' }
-  /** The result of `reportLoss`. `isAgreed` is true if the metadata log has recorded the loss, and false if the report has failed. */
+  /** The result of telling the controller that this replica has lost records. `isAgreed` is true if the metadata log has recorded that. */
   | { readonly type: 'lossReported'; readonly isAgreed: boolean }
   /** The disk has space again. */
   | { readonly type: 'spaceFreed' }
@@ -118,7 +121,7 @@ export function step(lifecycle: Lifecycle, event: LifecycleEvent): readonly Life
       break
     case 'registered':
       lifecycle.brokerEpoch = event.brokerEpoch
-      // Do not resume a leadership from before the registration. This broker leads only after a new election.
+      // If the metadata names this broker as leader, that dates from before it registered. It must wait for a new election to lead.
       if (lifecycle.wanted !== undefined && lifecycle.wanted.leader !== lifecycle.nodeId) reconcile(at)
       break
     case 'opened':
@@ -127,7 +130,7 @@ export function step(lifecycle: Lifecycle, event: LifecycleEvent): readonly Life
     case 'openingRefused':
       lifecycle.work = undefined
       lifecycle.log = 'unusable'
-      // Report `corrupt` only if corruption was found. The controller stops electing a corrupt replica, and this may be the only one.
+      // A full disk alone must not mark the log `corrupt`: the controller stops electing a corrupt replica, and there may be no other.
       lifecycle.found = { verdict: event.isSound ? 'torn' : 'corrupt', loose: event.isSound && event.loose }
       afterWork(at)
       break
@@ -207,7 +210,7 @@ function deleteLog(at: Step): void {
 function noteOpened(at: Step, { verdict, loose }: Extract<LifecycleEvent, { type: 'opened' }>): void {
   const { lifecycle } = at
   const wasUnusable = lifecycle.log === 'unusable'
-  // The corruption is news: the earlier attempt failed on a full disk before finding it. The controller still trusts this replica.
+  // Reopening found corruption that the earlier attempt missed, because it failed on a full disk. The controller must still be told.
   if (wasUnusable && verdict === 'corrupt' && lifecycle.found?.verdict !== 'corrupt' && lifecycle.loss === 'none')
     lifecycle.loss = 'unreported'
   lifecycle.work = undefined
@@ -221,7 +224,8 @@ function noteOpened(at: Step, { verdict, loose }: Extract<LifecycleEvent, { type
 function reconcileRole(at: Step, wanted: PartitionImage): void {
   const { lifecycle, effects } = at
   const { nodeId, brokerEpoch, role } = lifecycle
-  // Report a loss only after registering. Before that, the controller would reject the report, and does not elect this replica anyway.
+  // Report lost records only once this broker has registered. Until then the controller rejects the report, and does not elect this
+  // replica.
   if (lifecycle.loss === 'unreported' && brokerEpoch !== -1) {
     lifecycle.loss = 'reporting'
     effects.push({ type: 'reportLoss', brokerEpoch })

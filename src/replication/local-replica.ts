@@ -54,7 +54,7 @@ export interface TopicSettings {
 export interface AppendBudget {
   /** @returns undefined if the leader may append the client's batch */
   refusalOf(replica: LocalReplica, b: Buffer): Rejected | undefined
-  /** Returns as many of the fetched batches as fit the disk budget. @throws KafkaError KAFKA_STORAGE_ERROR if none fits */
+  /** Returns the fetched batches that fit within the limits on disk usage. @throws KafkaError KAFKA_STORAGE_ERROR if none fits */
   fitting(replica: LocalReplica, records: Buffer): Buffer
   appended(replica: LocalReplica, bytes: number): void
 }
@@ -101,7 +101,7 @@ export interface Verification {
   readonly producerId: number
   /** A marker with at least this producer epoch ends the transaction. Markers with lower epochs belong to the previous transaction. */
   readonly markerEpoch: number
-  /** A marker has ended the producer's transaction here, or the leadership has ended. */
+  /** True once a commit or abort marker has ended the producer's transaction in this partition, or this broker has stopped leading it. */
   isOver: boolean
 }
 
@@ -177,7 +177,7 @@ export class LocalReplica implements FetchSource {
     return this.#following
   }
 
-  /** The epoch of the leadership, or of the leader that is followed; -1: neither. */
+  /** The leader epoch in which this replica leads or follows; -1 if it does neither. */
   get leaderEpoch(): number {
     return this.#leader?.leaderEpoch ?? this.#following?.leaderEpoch ?? -1
   }
@@ -438,8 +438,8 @@ export class LocalReplica implements FetchSource {
   }
 
   /**
-   * Called when a broker offers records that it accepted under a conflicting history of the metadata log (src/raft/core/history.ts). That
-   * broker does not fetch until the ISR is large enough to take them, so ISR expansion must not wait for it.
+   * Called when a broker wants to hand over records that it accepted under a metadata log that conflicts with the cluster's. It fetches
+   * only after the ISR is large enough to accept those records. So ISR expansion must not wait for that broker's fetch.
    */
   offeredBy(brokerId: number): void {
     this.#step({ type: 'recordsOffered', brokerId })
@@ -466,7 +466,10 @@ export class LocalReplica implements FetchSource {
     return result
   }
 
-  /** Call it before the coordinator is asked about a transaction of this producer. `endVerification` must follow. */
+  /**
+   * Starts to watch for the end of a producer's transaction, before the coordinator is asked whether that transaction is open. The caller
+   * must call `endVerification` afterwards.
+   */
   beginVerification(transaction: { readonly producerId: number; readonly markerEpoch: number }): Verification {
     const verification = { ...transaction, isOver: false }
     this.#verifications.add(verification)

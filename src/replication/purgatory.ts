@@ -14,7 +14,7 @@ import { NOT_LEADER_OR_FOLLOWER } from '../protocol/errors.ts'
  */
 export interface OffsetWaiter {
   settle(slot: number, errorCode: number): void
-  /** Called when the broker's lease expires. Without this method, the wait continues until the lease is renewed or the leader changes. */
+  /** Called when the broker's lease expires. A waiter that omits this method keeps waiting until a renewal or a leader change. */
   leaseEnded?(slot: number): void
 }
 
@@ -25,7 +25,7 @@ export class OffsetWaits {
   #first = 0
 
   add(requiredOffset: number, pending: OffsetWaiter, slot: number): void {
-    // New batches have ascending offsets. Only a repeated batch, which is in the log already, waits for an earlier offset.
+    // Keep the waits sorted, searching from the end. Only a retried batch, which is already in the log, waits for an earlier offset.
     let i = this.#waits.length
     while (i > this.#first && this.#waits[i - 1]!.requiredOffset > requiredOffset) i--
     if (i === this.#waits.length) this.#waits.push({ requiredOffset, pending, slot })
@@ -37,7 +37,7 @@ export class OffsetWaits {
       const { pending, slot } = this.#waits[this.#first++]!
       pending.settle(slot, 0)
     }
-    // Remove completed waits, because each one keeps its whole request in memory.
+    // Each completed wait keeps its whole request in memory. Remove them once they fill half the array, so that copying stays cheap.
     if (this.#first * 2 > this.#waits.length) {
       this.#waits = this.#waits.slice(this.#first)
       this.#first = 0
@@ -49,7 +49,7 @@ export class OffsetWaits {
     this.failBeyond(-1, errorCode)
   }
 
-  /** Ends the waits for offsets beyond this one, which will never be reached. */
+  /** Fails the waits for offsets above `offset`, which the log will never reach. */
   failBeyond(offset: number, errorCode: number): void {
     const left = this.#waits.slice(this.#first)
     this.#waits = left.filter(({ requiredOffset }) => requiredOffset <= offset)
@@ -69,7 +69,7 @@ export class OffsetWaits {
 /** Lets the batches of a produce request wait for the renewal of the broker's expired lease, instead of failing at once. */
 export interface LeaseWait {
   readonly clock: Clock
-  /** True if the batch in this slot waits for a renewal. Otherwise it fails when the lease expires. */
+  /** True if the request's batch number `slot` may wait for the lease to be renewed. Otherwise the batch fails when the lease expires. */
   waits(slot: number): boolean
   isLeaseOver(slot: number): boolean
 }
@@ -85,7 +85,7 @@ export class PendingProduce implements OffsetWaiter {
   #leaseTimer: Timer | undefined
   #finished = false
 
-  /** `settled` is called once per slot, `done` once after the last of them (or when the request is abandoned). */
+  /** `settled` is called once for each batch, with its number. `done` is called after the last batch, or when the request is abandoned. */
   constructor(settled: (slot: number, errorCode: number) => void, done: () => void, leaseWait?: LeaseWait) {
     this.#settled = settled
     this.#done = done
@@ -105,7 +105,7 @@ export class PendingProduce implements OffsetWaiter {
     if (this.#openCount === 0) this.#finish()
   }
 
-  /** Called when the broker's lease expires. The batch fails at once, or waits a limited time for a renewal or a leader change. */
+  /** Called when the broker's lease expires. Batch number `slot` fails at once, or waits a limited time for a renewal or a new leader. */
   leaseEnded(slot: number): void {
     const leaseWait = this.#leaseWait
     if (leaseWait === undefined || !leaseWait.waits(slot)) this.settle(slot, NOT_LEADER_OR_FOLLOWER)
@@ -140,7 +140,7 @@ export interface FetchSource {
   readonly fetchWaits: FetchWaits
 }
 
-/** Used when a size is unknown. It is large enough to satisfy the `minBytes` of any parked fetch. */
+/** Stands in for the size of records whose bytes were not counted. It is large enough to satisfy the `minBytes` of any parked fetch. */
 const UNKNOWN_SIZE_BYTES = 2 ** 31
 
 interface SourceWithTransactions extends FetchSource {
@@ -183,9 +183,9 @@ export class CommittedSource implements FetchSource {
 
 export interface FetchWatch {
   readonly source: FetchSource
-  /** `source.visibleBytes` when this partition was read. */
+  /** The value of `source.visibleBytes` when the fetch read this partition, before it was parked. */
   readonly visibleBytesAtRead: number
-  /** The bytes that this read returned. */
+  /** The bytes that the fetch read from this partition before it was parked. */
   readonly readBytes: number
   /** The most bytes that the client takes from this partition. More do not count towards minBytes. */
   readonly maxBytes: number
@@ -204,7 +204,7 @@ export class FetchWaits {
     this.#parked.delete(parked)
   }
 
-  /** More bytes became visible. */
+  /** Tells each parked fetch that consumers can now read more of this partition. */
   progressed(): void {
     for (const [parked, watch] of [...this.#parked]) parked.progressed(watch)
   }

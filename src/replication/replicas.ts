@@ -51,7 +51,7 @@ interface Slot {
   replica: LocalReplica | undefined
   /** Set if this replica was elected from outside the ISR and ELR (leader/longest-log.ts). Cleared when its leadership starts. */
   searchReason: SearchReason | undefined
-  /** Resolves when no work on this partition is in flight. */
+  /** Resolves when the pending operations on this partition have finished: opening its log, changing its role, or deleting it. */
   settling: Promise<void> | undefined
 }
 
@@ -86,14 +86,17 @@ export interface ReplicasOptions {
 const OPENED_AT_ONCE = 32
 /** Limits concurrent deletions. Each one writes to the `meta` database, and so delays writes of the metadata log. */
 const DELETED_AT_ONCE = 32
-/** Logs are opened and deleted in slices of about 8 ms of CPU time, with pauses in which other partitions can write. */
+/** Logs are opened and deleted in groups that take about 8 ms of CPU time. Pauses between the groups let other partitions write. */
 const LOG_SLICES = { tasksPerSlice: 50, maxPauseMs: 100 }
-/** Role changes run in larger slices of about 40 ms, because clients wait for them, and each slice costs a round of fetches and a flush. */
+/**
+ * Replicas become leaders or followers in groups that take about 40 ms of CPU time. The groups are large because clients are waiting, and
+ * each group costs a round of fetches and a flush.
+ */
 const ROLE_SLICES = { tasksPerSlice: 1000, maxPauseMs: 0 }
 const FULL_DISK_BACK_OFF_MS = 1000
 /** Number of checks for lagging followers per `lagTimeMaxMs`. */
 const TICKS_PER_LAG = 3
-/** The lag check runs early when a follower that holds up writes reaches its limit, but at most this many times per interval. */
+/** The check for lagging followers runs early when one is due to reach its lag limit, but at most this many times per regular interval. */
 const MOST_EARLY_TICKS = 10
 
 export class Replicas {
@@ -402,7 +405,7 @@ export class Replicas {
   }
 
   *#allSlots(): Iterable<Slot> {
-    // A partition that is not on this broker is a hole in the array.
+    // Each topic's array is indexed by partition number, and has holes for the partitions that are not on this broker.
     for (const slots of this.#slots.values()) for (const slot of slots) if (slot !== undefined) yield slot
   }
 
@@ -480,7 +483,7 @@ export class Replicas {
     }
   }
 
-  /** Passes an event to the lifecycle, and performs its synchronous effects. @returns the asynchronous operation to start, if any */
+  /** Passes an event to the partition's state machine, and performs its synchronous effects. @returns the asynchronous one, if any */
   #perform(slot: Slot, event: LifecycleEvent): LifecycleWork | undefined {
     for (const effect of step(slot.lifecycle, event)) {
       switch (effect.type) {
@@ -564,7 +567,7 @@ export class Replicas {
     }
   }
 
-  /** Prepares the log for a new role. If the log was corrupt and becomes a follower, it later fetches the lost records from the leader. */
+  /** Prepares the log for leading or following. If the log was corrupt, a follower later fetches the lost records from the leader. */
   async #prepare(slot: Slot, { state, acceptsDamage }: Extract<LifecycleWork, { type: 'prepare' }>): Promise<LifecycleEvent> {
     const { topic, partition } = slot
     await this.#roleSlices.enter()

@@ -54,7 +54,7 @@ export interface ReplicationWorld {
   image(): MetadataImage
   /** When this broker's lease expires, by `clock.now()`. Until then it may commit records as a leader. Infinity for a quorum of one. */
   leaseUntil(): number
-  /** The recurring delay of this node's timers (src/env/lateness.ts), and its slowest recent flush. Default: both 0. */
+  /** How late this node's timers have repeatedly fired, and the duration of its slowest recent flush. Default: both 0. */
   slowness?(): { readonly delayMs: number; readonly flushMs: number }
   /** True if the controller has marked that broker as slow, in its current or its previous incarnation. Default: false. */
   wasDemoted?(brokerId: number): boolean
@@ -87,10 +87,10 @@ export interface ReplicationWorld {
   sendAcks(leaderId: number, payload: readonly Uint8Array[]): void
 }
 
-/** A broker at the other end of an internal connection (an RpcSender is one). */
+/** The follower's broker at the other end of an internal connection. `RpcSender` satisfies this interface. */
 export interface FollowerPeer {
   readonly nodeId: number
-  /** @returns a function that removes the listener */
+  /** Calls `listener` when the connection closes. @returns a function that removes the listener */
   onClose(listener: () => void): () => void
 }
 

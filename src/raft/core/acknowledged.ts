@@ -39,8 +39,8 @@ export function hasLostEntries({ acceptsOldCopy, log, lostOffset }: RaftState): 
 }
 
 /**
- * Drops acknowledged offsets above the high watermark. Call it only when this node's high watermark is up to date in the current epoch. A
- * higher offset can then only come from a discarded history of the log (history.ts), and could block a voter for ever.
+ * Forgets the voters' acknowledged offsets that are above the high watermark. They come from a conflicting log that was discarded
+ * (history.ts), and could keep a voter from ever voting. The caller's high watermark must be up to date in the current epoch.
  */
 export function forgetOtherHistories(state: RaftState): void {
   for (const [key, { offset }] of state.acknowledged) if (offset > state.highWatermark) state.acknowledged.delete(key)

@@ -39,8 +39,8 @@ export function startPreVote(step: Step): void {
   if (isOnlyVoter(state)) return void becomeCandidate(step)
   loseLeader(state)
   state.election.dueAt = now + electionWait(step)
-  // A node that lacks entries must not be a candidate. It looks for the leader itself: if it was removed from the voters meanwhile, no
-  // leader will send it BeginQuorumEpoch.
+  // This node lacks committed entries, so it must not be a candidate. It searches for the leader instead of waiting for BeginQuorumEpoch,
+  // which never comes if this node was removed from the voters meanwhile.
   if (hasLostEntries(state) || isRefilling(state)) return void discoverLeader(step)
   state.role = 'prospective'
   state.election.granted.add(state.nodeId)
@@ -141,8 +141,8 @@ export function onVoteResponse(step: Step, { from, epoch, granted, leaderId }: V
 }
 
 /**
- * The leader of this epoch has resigned. Its first successor needs no pre-vote, because it disturbs no working leader (thesis §3.10,
- * KIP-595).
+ * Handles the leader's resignation. The first voter in `successors` skips the pre-vote, because there is no working leader that its
+ * election could disturb (Raft thesis §3.10, KIP-595).
  */
 export function onEndQuorumEpoch(step: Step, { from, epoch, successors }: EndQuorumEpoch): void {
   const { state } = step
@@ -180,7 +180,7 @@ function count(state: RaftState, from: number, granted: boolean): void {
   else state.election.refused.add(from)
 }
 
-/** If this node is removed from the voters, its own vote does not count. */
+/** True if `supporters`, which includes this node, is a majority. This node does not count if it was removed from the voters. */
 function isMajority(state: RaftState, supporters: ReadonlySet<number>): boolean {
   return supporters.size - (isCounted(state) ? 0 : 1) >= majorityOf(state.voters)
 }
@@ -190,7 +190,8 @@ function checkCandidateLog({ state, effects }: Step, request: PreVote | Vote): b
   const standing = standingOf(state, request.history)
   if (standing === 'rival')
     effects.push({ type: 'metOtherHistory', nodeId: request.from, foundBy: 'voter', commonOffset: 0, mustYield: false })
-  // Return before `noteVoterHad`: an offset from a conflicting history would wrongly suggest that this node has lost entries.
+  // Return before `noteVoterHad` records how far the candidate says this node's log once reached. That offset may come from a conflicting
+  // log, and would wrongly suggest that this node has lost entries.
   if (standing === 'rival' || standing === 'incomplete') return false
   if (standing === 'prevailing') return true
   noteVoterHad(state, request)
@@ -204,8 +205,8 @@ function noteVoterHad(state: RaftState, { voterDirectoryId, voterHadOffset }: Pr
 
 /** True if this node or the candidate has lost committed entries that it had acknowledged. */
 function areEntriesLost(state: RaftState, { from, directoryId, endOffset, lastEpoch }: PreVote | Vote): boolean {
-  // Exception: this node discarded its log on purpose, to copy the log of the leader of `yieldedEpoch`. It may vote for a candidate that
-  // has reached that epoch, because such a candidate has all earlier entries.
+  // A node that discarded its log on purpose, to copy the log of the leader of `yieldedEpoch`, may vote despite that loss. The candidate's
+  // log must have reached that epoch, because it then has all earlier entries.
   const canRefill = isRefilling(state) && lastEpoch >= state.history.yieldedEpoch
   return (
     (hasLostEntries(state) && !canRefill) || (!state.acceptsOldCopy && endOffset < acknowledgedBy(state, { nodeId: from, directoryId }))

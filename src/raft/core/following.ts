@@ -15,7 +15,7 @@ import { forgetVotersFrom, noteVoters, restartVoters } from './voter-sets.ts'
 
 /** A gossip hint does not trigger a retry of a request that is younger than this. */
 const HINT_RETRY_MS = 50
-/** Wait before the next request if no leader is known, the requested snapshot is gone, or the logs have conflicting histories. */
+/** Delay before the next fetch request if no leader is known, the requested snapshot is gone, or this log conflicts with the leader's. */
 const SEARCH_MS = 100
 
 /** Requests the next entries or snapshot chunk from the leader. An observer without a leader tries the voters in turn. */
@@ -25,8 +25,8 @@ export function sendFetch(step: Step): void {
   const { receiving } = state.follower
   const to = state.leaderId === -1 ? nextVoter(state) : state.leaderId
   if (to === undefined) return void (state.follower.nextRequestAt = Number.POSITIVE_INFINITY)
-  // A retry carries high watermark 0, which makes the leader respond at once. Otherwise a leader with a longer configured fetch timeout
-  // could park every request until this node times out.
+  // A retry claims high watermark 0. The leader then has a newer high watermark to report, and responds at once. Otherwise a leader that is
+  // configured with a longer fetch timeout than this node could park every request until this node times out.
   const highWatermark = state.follower.isRequestInFlight ? 0 : state.highWatermark
   state.follower.isRequestInFlight = true
   state.follower.nextRequestAt = now + (state.leaderId === -1 ? SEARCH_MS : state.fetchTimeoutMs / 2)
@@ -74,7 +74,7 @@ export function onFollowerTick(step: Step): void {
 export function onFetchResponse(step: Step, response: FetchResponse): void {
   const { state } = step
   const { log } = state
-  // This node was looking for the leader and has found it.
+  // Only a leader sends fetch responses. So if this node was searching for the leader, it now follows the sender.
   const wasSought = state.role === 'observer' || state.follower.namedLeaderId === response.from
   if (wasSought && state.role !== 'leader' && state.leaderId === -1 && response.epoch === state.epoch)
     return void becomeFollower(step, response.from)
@@ -117,7 +117,10 @@ function inferOtherHistory(state: RaftState, { diverging, highWatermark }: Fetch
   return { commonOffset: 0, mustYield: highWatermark > diverging.endOffset || state.acceptsOldCopy, foundBy: 'follower' }
 }
 
-/** Reports that the leader has a conflicting history. This node keeps fetching, because the leader may resign or decide differently. */
+/**
+ * Reports that the leader's log conflicts with this node's. Fetching continues, because the leader may still resign, or tell this node to
+ * discard its log.
+ */
 function meetOtherHistory(step: Step, other: Omit<OtherHistory, 'nodeId'>): void {
   const { state, now, effects } = step
   noteResponse(step)
@@ -175,7 +178,7 @@ function isExpected(state: RaftState, { from, epoch }: { readonly from: number; 
 function noteResponse(step: Step): void {
   const { state, now } = step
   const limitMs = state.fetchTimeoutMs
-  // A response is due within half the fetch timeout, when the request is retried. Only the time beyond that counts as a delay.
+  // A healthy leader responds within half the fetch timeout. So only the time beyond that half counts as a delay.
   if (state.follower.hasFetched) noteLate(state.lateness, { lateMs: now - state.follower.lastResponseAt - limitMs / 2, limitMs }, now)
   state.follower.lastResponseAt = now
   state.follower.hasFetched = true

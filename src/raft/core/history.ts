@@ -51,7 +51,7 @@ export interface History {
   /** The most recent epochs of the log in ascending order, including epochs whose entries are now in a snapshot. */
   readonly epochs: readonly MarkedEpoch[]
   readonly endOffset: number
-  /** Exclusive. The entries before it are known to be committed. */
+  /** The node knows that all entries before this offset are committed. */
   readonly committedOffset: number
   /**
    * Brokers have received the entries before this offset, and may have acted on them, for example by accepting writes as partition leaders.
@@ -62,7 +62,7 @@ export interface History {
 
 /** The offsets of `History` that are stored on disk, so that they survive a restart. */
 export interface Committed extends Pick<History, 'committedOffset' | 'usedOffset'> {
-  /** Epoch of the entry before `committedOffset`. A mismatch at startup means that an older release has changed the log meanwhile. */
+  /** Epoch of the entry before `committedOffset`. If the log has another epoch there at startup, an older release has changed the log. */
   readonly epoch: number
   /** The epoch in which this node last discarded its log to copy the leader's; 0 if it never did. */
   readonly yieldedEpoch: number
@@ -116,7 +116,10 @@ export function committedOf(state: RaftState): Committed {
   return { committedOffset, usedOffset, yieldedEpoch, epoch: entryAt(epochs, committedOffset - 1)?.epoch ?? 0 }
 }
 
-/** The log summary that this node sends to others. With `acceptsOldCopy` it reports `usedOffset` 0, so that its log can be discarded. */
+/**
+ * The log summary that this node sends to others. With `acceptsOldCopy`, it claims that no broker has acted on its entries (`usedOffset`
+ * 0), so that this log can be discarded in a conflict.
+ */
 export function claimOf(state: RaftState): History {
   return { ...historyOf(state), ...(state.acceptsOldCopy && { usedOffset: 0 }) }
 }
@@ -148,7 +151,7 @@ export function isLeadersHistory({ history: { compared }, epoch, leaderId }: Raf
 }
 
 /**
- * Leader only. Checks whether the sender's history conflicts with the leader's. An uncommitted tail that differs is normal in Raft, and is
+ * Leader only. Checks whether the sender's history conflicts with the leader's. Uncommitted entries may differ in Raft. They are
  * no conflict unless two leaders have used the same epoch.
  * @returns undefined if there is no conflict. `prevails` is true if the sender is a voter whose log wins, so that it should lead
  */
@@ -162,7 +165,7 @@ export function splitWith(
   if (theirs.committedOffset <= offset && !isEpochReused) return undefined
   const isOnlyTheirsUsed = theirs.usedOffset > offset && ours.usedOffset <= offset
   const voters = [...state.leader.replicas.values()].filter(replica => replica.isVoter)
-  // Once all voters have flushed the leader's entries beyond the split, the sender's history can no longer win an election.
+  // The two logs diverge at `offset`. Once all voters have flushed the leader's entries beyond it, the sender can no longer be elected.
   const isDecided = voters.length > 0 && voters.every(({ flushedOffset }) => flushedOffset > offset)
   return {
     commonOffset: isExact ? offset : 0,
@@ -189,7 +192,7 @@ export function standingOf(state: RaftState, theirs: History | undefined): 'comp
   return theirs.usedOffset > offset ? 'prevailing' : 'open'
 }
 
-/** Leader only. Raises `usedOffset` to the highest committed offset that an observer has flushed. */
+/** Leader only. Records how far brokers may have acted on the log: up to the highest committed offset that an observer has flushed. */
 export function noteUse({ history, leader, highWatermark }: RaftState): void {
   for (const { isVoter, flushedOffset } of leader.replicas.values())
     if (!isVoter) history.usedOffset = Math.max(history.usedOffset, Math.min(flushedOffset, highWatermark))

@@ -4,7 +4,7 @@
 import { awaitLeader, send } from './roles.ts'
 import type { Step } from './state.ts'
 
-/** A change with more entries than this counts as large. */
+/** A metadata change with more entries than this is announced to the other nodes, which then extend their timeouts. */
 export const LARGE_CHANGE_ENTRIES = 2000
 /** Timeouts stay extended for this many fetch timeouts after a large change is announced. */
 const LARGE_CHANGE_TIMEOUTS = 15

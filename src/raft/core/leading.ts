@@ -90,8 +90,8 @@ export function onFetch(step: Step, fetch: Fetch): void {
   noteSilence(step)
   if (replica.isVoter) noteWait(step, fetch)
   noteFetch(step, replica, fetchOffset)
-  // A new request proves that the replica still followed when it got the previous response. Two kinds of request prove nothing: a retry
-  // (high watermark 0), and a request that may have waited in the socket while this process was paused.
+  // A new fetch proves that the replica still followed this leader when it got the previous response. Two kinds of fetch prove nothing: a
+  // retry, which is marked by high watermark 0, and a fetch that may have waited in the socket while this process was paused.
   if (highWatermark > 0 && replica.respondedAt >= state.leader.silenceCountsFrom) replica.followedAt = replica.respondedAt
   if (verdict !== 'agrees') return void send(step, from, { ...responseTo(state, fetch), ...verdict })
   noteFlushed(step, replica, fetch)
@@ -124,7 +124,7 @@ export function onFetchSnapshot(step: Step, request: FetchSnapshot): void {
   })
 }
 
-/** @param offset  a majority of the voters has all entries before it on disk */
+/** Commits the entries before `offset`. A majority of the voters must have them on disk. */
 export function advanceHighWatermark(step: Step, offset: number): void {
   const { state, effects } = step
   if (offset <= state.highWatermark) return
@@ -156,7 +156,8 @@ export function commitFlushed(step: Step): void {
 export function onLeaderTick(step: Step): void {
   const { state, now } = step
   if (now >= silenceEndsAt(state)) return void resign(step)
-  // Also complete the fetches that expire soon. The replicas then fetch in step, and an idle leader wakes up less often.
+  // When one parked fetch expires, also complete those that are halfway through their wait. The replicas then fetch at the same time, and
+  // an idle leader wakes up less often.
   if (now >= nextParkedUntil(state)) completeParked(step, holdMs(state) / 2)
   for (const replica of state.leader.replicas.values())
     if (!replica.isVoter && replica.lastFetchAt <= now - OBSERVER_FORGOTTEN_MS) state.leader.replicas.delete(replicaKey(replica))

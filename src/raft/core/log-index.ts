@@ -16,9 +16,9 @@ export interface LogIndex {
   startOffset: number
   /** Epoch of the entry before `startOffset`; 0 if there is none. */
   startEpoch: number
-  /** Exclusive. Includes entries that are not on disk yet. */
+  /** The offset after the last entry, including entries that are not on disk yet. */
   endOffset: number
-  /** Exclusive, at most `endOffset`. All entries before it are on disk. */
+  /** All entries before this offset are on disk. At most `endOffset`. */
   flushedOffset: number
   /** Counts truncations and installed snapshots. A read or flush that started under an older generation is ignored. */
   generation: number
@@ -40,7 +40,7 @@ export function epochAt(log: LogIndex, offset: number): number {
   return log.startEpoch
 }
 
-/** The largest epoch in the log that is not above this one, with its end offset. Undefined if the log starts with a higher epoch. */
+/** The largest epoch in the log that is not above `epoch`, with its end offset. Undefined if the log starts with a higher epoch. */
 export function endOfEpoch(log: LogIndex, epoch: number): EpochEnd | undefined {
   for (let i = log.epochs.length - 1; i >= 0; i--) {
     if (log.epochs[i]!.epoch > epoch) continue
@@ -79,7 +79,7 @@ export function moveStart(log: LogIndex, startOffset: number, startEpoch: number
   log.epochs = continues ? [{ epoch: across.epoch, startOffset }, ...inside] : inside
   log.startOffset = startOffset
   log.startEpoch = startEpoch
-  // The snapshot is on disk, and with it these entries, although their own flush may not have finished.
+  // The entries before `startOffset` count as flushed, because the snapshot that covers them is on disk.
   log.flushedOffset = Math.max(log.flushedOffset, startOffset)
 }
 

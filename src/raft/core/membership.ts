@@ -46,12 +46,12 @@ export function refusalOf(state: RaftState, change: VoterChange, now: number): C
   const refusal = type === 'add' ? whyNotAdded(state, voter, now) : whyNotRemoved(state, voter)
   if (refusal !== undefined) return refusal
   const noMajority = whyNoMajority(state, votersAfter(state, change), now)
-  // A new leader may not have heard from all running voters yet, so it does not report them as unreachable.
+  // A new leader may not have heard from all running voters yet. It refuses with `notLeading`, instead of calling them unreachable.
   if (noMajority !== undefined) return isRecent(state, state.leader.silenceCountsFrom, now) ? { why: 'notLeading' } : noMajority
   return isSameVoter(voter, state) ? { why: 'leads' } : undefined
 }
 
-/** Does nothing if `refusalOf` returns a reason. */
+/** Adds or removes a voter. Does nothing if `refusalOf` returns a reason to refuse the change. */
 export function changeVoters(step: Step, change: VoterChange): void {
   const { state, now } = step
   if (refusalOf(state, change, now) === undefined) appendProposals(step, [[encodeVoters(votersAfter(state, change))]])

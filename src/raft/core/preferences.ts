@@ -13,10 +13,13 @@ import { type Step, voteIsSaved } from './state.ts'
 
 /** Range of the random back-off after a lost election round, if the leader is known to be gone. */
 const RETRY_MS = { least: 20, most: 60 }
-/** Other voters get `times` as long to save their votes as this node needed, up to `mostMs`. Their disks may have other writes queued. */
+/**
+ * The time allowed for other voters to save their votes: `times` × the duration of this node's own vote write, at most `mostMs`. They get
+ * extra time because their disks may have other writes queued.
+ */
 const SLOWER_VOTE = { times: 1.5, mostMs: 10_000 }
 
-/** True if a new vote would wait behind another write. */
+/** True if this node could not save a new vote now: it is still saving the previous vote, or its disk has stalled. */
 export function waitsForDisk({ state, now }: Step): boolean {
   return !voteIsSaved(state) || isDiskStalled(state, now)
 }
@@ -26,13 +29,13 @@ export function waitsForVotes(step: Step): boolean {
   return waitsForDisk(step) || awaitsResult(step)
 }
 
-/** True if other voters should wait for this node's vote. */
+/** True if this node's vote is still being saved or delivered, so other voters should delay a new election. False on a stalled disk. */
 export function isVoteUnderWay(step: Step): boolean {
   const { state, now } = step
   return state.votedFor !== -1 && waitsForVotes(step) && !isDiskStalled(state, now)
 }
 
-/** True if this node, or a voter that has not led lately, should be elected rather than this candidate. */
+/** True if the candidate's pre-vote should be refused: this node can still win its own election, or the candidate has led recently. */
 export function prefersAnother(step: Step, candidateId: number): boolean {
   const canWin = step.state.role === 'candidate' && !isRoundLost(step)
   return canWin || prefersOthers(step, candidateId)
@@ -67,14 +70,17 @@ export function endRoundForLowerId(step: Step, to: number): void {
   state.election.dueAt = now + electionWait(step)
 }
 
-/** Called after refusing a pre-vote. If the leader is gone, this node starts its own round now, unless it has deferred to a rival. */
+/**
+ * Called after refusing a pre-vote. If the leader has exited or resigned, this node requests pre-votes for itself now, unless it has
+ * already withdrawn in favour of another voter.
+ */
 export function startOwnRoundNow({ state, now }: Step): void {
   const { role, preferences, election } = state
   if (role === 'unattached' && preferences.isLeaderGone && preferences.endedRoundFor.size === 0)
     election.dueAt = Math.min(election.dueAt, now)
 }
 
-/** If this round is lost, schedules the next one: soon if the leader is known to be gone, otherwise after an election timeout. */
+/** If this election round is lost, schedules the next: soon if the leader has exited or resigned, otherwise after an election timeout. */
 export function backOffWhenLost(step: Step): void {
   const { state, now, random } = step
   if (!isRoundLost(step)) return
@@ -83,11 +89,12 @@ export function backOffWhenLost(step: Step): void {
   state.election.resendAt = Number.POSITIVE_INFINITY
 }
 
-/** True if this round cannot reach a majority, because too many voters have refused or are down. */
+/** True if this node cannot get a majority in the current election round, because too many voters have refused or are down. */
 function isRoundLost({ state, now }: Step): boolean {
   const { voters, gone } = state
   const { granted, refused } = state.election
-  // Voters that are down count as refusals only early in an election. Otherwise this node would retry rapidly throughout an outage.
+  // Voters that are down count as refusals only just after the leader was lost. A lost round is retried quickly, so counting them for
+  // longer would cause rapid retries throughout an outage.
   const isGone = (nodeId: number) => gone.has(nodeId) && now < state.preferences.prefersOthersUntil
   const possible = voters.filter(({ nodeId }) => granted.has(nodeId) || !(refused.has(nodeId) || isGone(nodeId)))
   return possible.length < majorityOf(voters)

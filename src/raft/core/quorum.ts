@@ -10,7 +10,7 @@ export const MAX_PROPOSAL_BYTES = 16 * 1024 * 1024
 
 export interface CommittedEntry {
   readonly offset: number
-  /** Epoch of the leader that appended it. */
+  /** Epoch of the leader that appended this entry. */
   readonly epoch: number
   /** Empty for a control entry of Raft. The receiver may keep the Buffer. */
   readonly payload: Buffer
@@ -34,7 +34,9 @@ export interface Leadership {
 
 /** Callbacks of the quorum. They never run inside a call such as `propose`. Committed entries are delivered before a leader change. */
 export interface QuorumListener {
-  /** Replaces everything that was applied before. Called at the start, and when this node is too far behind to receive the entries. */
+  /**
+   * The listener must replace its whole state by the snapshot. Called at startup, and when this node is too far behind to fetch entries.
+   */
   snapshotLoaded(snapshot: QuorumSnapshot): void
   /** Delivers committed entries in offset order, without gaps. One call may contain several proposals, but never part of one. */
   committed(entries: readonly CommittedEntry[]): void
@@ -44,17 +46,17 @@ export interface QuorumListener {
    */
   leaderChanged(leadership: Leadership): void
   /**
-   * Called after `committed` if the log has become long. Returns the state after the last delivered entry.
-   * The chunks are read one in each turn of the event loop, and later entries must not change them.
+   * Returns the listener's state after the last delivered entry, serialized in pieces. Called after `committed` if the log has become long.
+   * One piece is read per turn of the event loop, and entries that are delivered meanwhile must not change the result.
    */
   takeSnapshot(): Iterable<Uint8Array>
 }
 
 export interface Quorum extends Leadership {
   readonly nodeId: number
-  /** Exclusive. All entries before it were delivered by `committed`, or are about to be. */
+  /** All entries before this offset were passed to the listener's `committed`, or are about to be. */
   readonly committedOffset: number
-  /** Exclusive. Includes entries that were proposed but not committed. */
+  /** The offset after the last entry, including entries that were proposed but not committed. */
   readonly logEndOffset: number
   /**
    * Delivers everything that is known to be committed (snapshot, entries), then takes part in the quorum.
@@ -86,10 +88,10 @@ export interface QuorumDescription {
 export interface QuorumReplica {
   readonly nodeId: number
   readonly directoryId: string
-  /** -1 if unknown. */
+  /** End offset of the replica's metadata log; -1 if unknown. */
   readonly logEndOffset: number
-  /** Wall-clock time in milliseconds; -1 if unknown. */
+  /** Wall-clock time of the replica's last fetch, in milliseconds; -1 if unknown. */
   readonly lastFetchMs: number
-  /** Wall-clock time in milliseconds; -1 if unknown. */
+  /** Wall-clock time at which the replica last had all of the leader's entries, in milliseconds; -1 if unknown. */
   readonly lastCaughtUpMs: number
 }

@@ -70,13 +70,16 @@ import type { RaftState, Step } from './state.ts'
 export { createRaft, type RaftState } from './state.ts'
 
 /**
- * The longest interval between two steps, as a fraction of the fetch timeout. Regular steps let a node notice that its process was paused.
- * An idle cluster needs no extra ticks for that, because parked fetches return after a third of the fetch timeout.
+ * The longest interval between two calls of `step`, as a fraction of the fetch timeout. Regular calls let a node notice that its process
+ * was paused. They cost an idle cluster no extra ticks, because a fetch completes after each third of the fetch timeout anyway.
  */
 const PULSE = 0.4
-/** A gap between two steps above this fraction of the fetch timeout is a process pause. Shorter gaps cannot time out a live leader. */
+/**
+ * If `step` was not called for this fraction of the fetch timeout, the process counts as paused, and restarts its timeouts. A shorter pause
+ * cannot make a follower time out a live leader.
+ */
 const PAUSE = 0.6
-/** A step that is late by this fraction of the fetch timeout shows that the process is short of CPU time. */
+/** If `step` is called later than its deadline by this fraction of the fetch timeout, the process is short of CPU time. */
 const BUSY = 0.05
 
 export function step(state: RaftState, event: RaftEvent, now: number, random: Random): readonly RaftEffect[] {
@@ -180,7 +183,7 @@ function start(at: Step): void {
   if (!state.isVoter) return void (state.follower.nextRequestAt = at.now)
   const place = peersOf(state).filter(({ nodeId }) => nodeId < state.nodeId).length
   leaderIsGone(at, place)
-  // The voter with the lowest id starts at once. It needs no jitter, because all others wait.
+  // The voter with the lowest id starts its election at once. It needs no random delay, because all other voters start later.
   if (place === 0) state.election.dueAt = at.now
 }
 
@@ -207,7 +210,8 @@ function receive(at: Step, message: RaftMessage): void {
       return void onFetchSnapshot(at, message)
     case 'preVoteAnswer':
     case 'voteAnswer':
-      // Ignore responses from non-voters, except a refusal from a voter's node id with a new disk: that voter's vote will never come.
+      // Ignore responses from non-voters. The exception is a voter that came back with a new disk, and so is no longer a voter: its refusal
+      // counts, because it shows that this vote will never come.
       if (!isFromVoter && (message.granted || !state.voters.some(({ nodeId }) => nodeId === from))) return
       return void (message.type === 'voteAnswer' ? onVoteResponse(at, message) : onPreVoteResponse(at, message))
     default:
@@ -243,7 +247,7 @@ function receiveOther(at: Step, message: Other): void {
       if (message.epoch < state.epoch && message.epoch === state.publicEpoch) state.election.lingeringLeaderId = message.from
       if (message.epoch !== state.epoch) return
       if (message.hasLargeChange === true) expectLargeChange(at)
-      // Two leaders in one epoch: a voter that was restored from a backup has voted twice. A new epoch deposes both.
+      // Two nodes claim to lead this epoch, so a voter that was restored from a backup has voted twice. A new epoch deposes both leaders.
       if (state.leaderId !== -1 && state.leaderId !== message.from) enterEpoch(at, state.epoch + 1)
       // This node has already given up on this leader, so it follows again only after a fetch succeeds. Otherwise a leader that can send
       // but not receive would interrupt every election.
@@ -283,7 +287,7 @@ function tick(at: Step): void {
 function flushed(at: Step, { endOffset, generation }: { readonly endOffset: number; readonly generation: number }): void {
   const { state } = at
   const { log } = state
-  // The log was truncated since this write began. A later write reports what is on disk.
+  // Ignore the flush if it covers nothing new, or if the log was truncated since the write began (which changes `generation`).
   if (generation !== log.generation || endOffset <= log.flushedOffset) return
   assert(endOffset <= log.endOffset, `flushed offset ${endOffset} is above the metadata log end offset ${log.endOffset}`)
   log.flushedOffset = endOffset
@@ -295,7 +299,7 @@ function lost(at: Step, { nodeId, why }: { readonly nodeId: number; readonly why
   const { state } = at
   if (why === 'refused') state.gone.add(nodeId)
   if (state.follower.namedLeaderId === nodeId) state.follower.namedLeaderId = -1
-  // The peer no longer confirms this leadership: after a restart it may vote for another leader at once.
+  // Stop counting the lost peer as a follower of this leader: after a restart, the peer may vote for another node at once.
   for (const replica of state.leader.replicas.values()) if (replica.nodeId === nodeId) replica.followedAt = Number.NEGATIVE_INFINITY
   const isLeader = state.leaderId === nodeId && state.role !== 'leader'
   const wasLeader =
@@ -327,7 +331,8 @@ function allowForOwnDelay({ state, now }: Step): void {
   noteLate(state.lateness, { lateMs, limitMs: state.fetchTimeoutMs }, now)
   if (!(lateMs > 0)) return
   const sinceLastStepMs = now - state.lastStepAt
-  // Do not extend a deadline that had already expired. Otherwise a process that is always late would never time out its leader.
+  // Extend the fetch deadline by this process's delay, unless the deadline had passed when the delay began. Otherwise a process that is
+  // always late would never time out its leader.
   if (now - lateMs < state.follower.fetchDeadline) state.follower.fetchDeadline += Math.min(lateMs, sinceLastStepMs)
   if (state.leader.watched !== undefined && lateMs > BUSY * state.fetchTimeoutMs) state.leader.watched.pausedMs += sinceLastStepMs
 }

@@ -149,7 +149,7 @@ export function fetchFromNamedLeader(step: Step, leaderId: number): void {
   })
 }
 
-/** The leader's process has ended, or it has resigned. Elections are then repeated quickly. */
+/** Called when the leader has exited or resigned. Schedules an election, and shortens the back-off after failed election rounds. */
 export function leaderIsGone(step: Step, place?: number): void {
   step.state.preferences.isLeaderGone = step.state.isVoter
   leaderIsSilent(step, place)

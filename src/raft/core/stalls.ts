@@ -14,14 +14,14 @@ import type { Fetch, FetchSnapshot, FlushReport } from '../messages.ts'
 import { majorityOf } from '../voters.ts'
 import { delayOf, type RaftState, type Step, voteIsSaved } from './state.ts'
 
-/** The leader resigns when a majority has waited for it for this many fetch timeouts. */
+/** The leader resigns when its own disk or network has held up a majority of the voters for this many fetch timeouts. */
 const WAIT_TIMEOUTS = 1.25
-/** A disk counts as stalled only if a write takes this many times as long as a comparable write. */
+/** A disk counts as stalled only if a write takes this many times as long as its recent writes, or as the same write on a follower. */
 const FAR_SLOWER = 4
 const BACK_OFF = { times: 4, mostTimes: 16, forMs: 60_000 }
 
 export interface WatchedEntry {
-  /** The offset after the entry. */
+  /** The offset after the entry whose replication the leader is timing. */
   readonly endOffset: number
   readonly appendedAt: number
   /** Milliseconds since `appendedAt` in which the leader's process may have been paused. They do not count as a stall. */
@@ -35,12 +35,15 @@ interface Wait {
   readonly flushedOffset: number
   /** The highest snapshot chunk index that the voter has requested. */
   readonly chunkIndex: number
-  /** Times of the voter's first and latest request since it last made progress. */
+  /** `firstAt` and `lastAt` are the times of the voter's first and latest request since it last made progress. */
   readonly firstAt: number
   readonly lastAt: number
 }
 
-/** Leader only. Once the watched entry is committed and flushed locally, starts to watch the newest entry that is still pending. */
+/**
+ * Leader only. To detect a stall, the leader times one entry until it is committed and flushed locally. This function then picks the next
+ * entry to time: the newest one that is still pending.
+ */
 export function watchNextEntry(state: RaftState): void {
   const { endOffset, flushedOffset } = state.log
   const doneOffset = Math.min(state.highWatermark, flushedOffset)
@@ -49,21 +52,21 @@ export function watchNextEntry(state: RaftState): void {
     endOffset > doneOffset ? { endOffset, appendedAt: state.leader.appendedAt, pausedMs: 0, waits: new Map() } : undefined
 }
 
-/** Leader only. Records whether a voter's request shows progress towards the watched entry. */
+/** Leader only. Records whether a voter's request shows progress towards the entry that the leader is timing. */
 export function noteWait({ state, now }: Step, request: Fetch | FlushReport | FetchSnapshot): void {
   const { watched } = state.leader
   if (watched === undefined) return
   const before = watched.waits.get(request.from) ?? { flushedOffset: 0, chunkIndex: 0, firstAt: now, lastAt: now }
   const flushedOffset = Math.max(before.flushedOffset, request.type === 'fetchSnapshot' ? 0 : request.flushedOffset)
   const chunkIndex = Math.max(before.chunkIndex, request.type === 'fetchSnapshot' ? request.index : 0)
-  // The voter is waiting for its own disk, not for the leader.
+  // A voter with unflushed entries and no flush progress is waiting for its own disk. Do not count that as waiting for the leader.
   if (request.type !== 'fetchSnapshot' && request.flushedOffset < request.fetchOffset && flushedOffset === before.flushedOffset) return
   const isNearer = Math.min(flushedOffset, watched.endOffset) > before.flushedOffset || chunkIndex > before.chunkIndex
   const wasAway = now - before.lastAt >= state.fetchTimeoutMs
   watched.waits.set(request.from, { flushedOffset, chunkIndex, firstAt: isNearer || wasAway ? now : before.firstAt, lastAt: now })
 }
 
-/** Leader only. True if a majority of the voters has waited too long for this node. */
+/** Leader only. True if this node's disk or network has held up a majority of the voters for too long, so that it should resign. */
 export function isMajorityWaiting({ state, now }: Step): boolean {
   const { voters, fetchTimeoutMs } = state
   const { watched } = state.leader
@@ -81,8 +84,8 @@ export function isMajorityWaiting({ state, now }: Step): boolean {
 }
 
 /**
- * Lengthens the replication timeout for the next time that this node leads. If all links are slow, each leader would otherwise resign in
- * turn, and a large entry would never be committed.
+ * Called when this leader resigns because of a stall. If it leads again soon, it allows more time for an entry to reach the voters. If all
+ * links are slow, each leader would otherwise resign in turn, and a large entry would never be committed.
  */
 export function backOff({ state, now }: Step): void {
   state.leader.backOff = { times: Math.min(BACK_OFF.times * backOffOf(state, now), BACK_OFF.mostTimes), until: now + BACK_OFF.forMs }
@@ -101,7 +104,7 @@ export function watchDisk({ state, now }: Step, hasWritten: boolean): void {
   else if (hasWritten || state.disk.writingSince > now) state.disk.writingSince = now
 }
 
-/** True if the unfinished write of this node has taken far longer than its recent ones. A vote would wait behind it. */
+/** True if this node's current disk write has taken far longer than its recent writes. Saving a vote would have to wait for that write. */
 export function isDiskStalled({ disk, fetchTimeoutMs }: RaftState, now: number): boolean {
   return now - disk.writingSince > Math.max(fetchTimeoutMs, FAR_SLOWER * disk.longWriteMs)
 }

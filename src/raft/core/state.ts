@@ -37,7 +37,7 @@ export interface RaftState {
    * new epoch.
    */
   publicEpoch: number
-  /** Leader of `epoch`; -1 if it is unknown or lost. */
+  /** Leader of `epoch`; -1 if it is unknown, or has timed out, exited or resigned. */
   leaderId: number
   readonly log: LogIndex
   /** The last snapshot of committed state; undefined if there is none. */
@@ -63,7 +63,7 @@ export interface RaftState {
   lostOffset: number
   readonly history: HistoryState
 
-  /** The content of the last `leaderChanged` effect. */
+  /** The epoch and leader that were last reported to the driver, in a `leaderChanged` effect. */
   announced: { readonly epoch: number; readonly leaderId: number; readonly isLeader: boolean }
 
   readonly disk: DiskState
@@ -135,7 +135,7 @@ export interface FollowerState {
   fetchDeadline: number
   /** True while a request to the leader awaits its response. */
   isRequestInFlight: boolean
-  /** Time at which the next request is sent. */
+  /** Time at which the next request for entries, or for a part of a snapshot, is sent. */
   nextRequestAt: number
   /**
    * True if a gossip hint has already made this node resend the request in flight. That is allowed only once, because each new fetch
@@ -150,7 +150,7 @@ export interface FollowerState {
   receiving: { readonly snapshot: SnapshotId; readonly chunks: Uint8Array[] } | undefined
   /** The last leader followed in this epoch, even if it is lost now; -1 if there was none. */
   lastLeaderId: number
-  /** A possible leader to which this node has sent a fetch request; -1 if none. This node follows it if it responds as the leader. */
+  /** The node to which this node has sent a fetch, to check whether it is the leader; -1 if none. A successful response confirms it. */
   namedLeaderId: number
   /** Round-robin counter that picks the next voter to ask who the leader is. */
   nextVoter: number
@@ -164,7 +164,7 @@ interface LeaderState {
   announceAt: number
   /** The check-quorum timeout runs from this time at the earliest. An election, a voter change or a process pause resets it. */
   silenceCountsFrom: number
-  /** Time of the last `probe` event. */
+  /** The last time at which this leader began to check that a majority still follows it, by making all replicas fetch again at once. */
   probedAt: number
   /** The lengths of recent gaps in which the leader received no fetch request from any node. */
   silences: Lateness
@@ -172,7 +172,7 @@ interface LeaderState {
   appendedAt: number
   /** The entry that the leader is timing to detect a stall (stalls.ts); undefined if all entries are committed and flushed. */
   watched: WatchedEntry | undefined
-  /** Set when this node resigns because of a stall. If it leads again before `until`, its replication timeout is `times` as long. */
+  /** Set when this node resigns because of a stall. Up to `until`, the time allowed for replicating an entry is multiplied by `times`. */
   backOff: { readonly times: number; readonly until: number }
 }
 
@@ -185,8 +185,8 @@ export interface Step {
 }
 
 /**
- * The recurring delay of timers and leader responses in milliseconds, which lengthens the timeouts. It is 0 on an idle machine, and at
- * least one fetch timeout during a large metadata change.
+ * How late this node's timers and the leader's responses have repeatedly been, in milliseconds. Timeouts grow with this value. It is 0 on
+ * an idle machine, and at least one fetch timeout during a large metadata change.
  */
 export function delayOf({ lateness, lastStepAt, largeChangeUntil, fetchTimeoutMs }: RaftState): number {
   return Math.max(repeatedDelayMs(lateness, lastStepAt), lastStepAt < largeChangeUntil ? fetchTimeoutMs : 0)

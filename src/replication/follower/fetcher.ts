@@ -367,8 +367,8 @@ export class Fetcher {
   }
 
   /**
-   * Requests the leader's local log start offset. The result is ignored until this broker knows that the topic has tiered storage, because
-   * until then its log would drop the remote records.
+   * Requests the first offset that the leader has on its own disk. The result is ignored until this broker knows that the topic has tiered
+   * storage. Before that, starting the log at this offset would drop the earlier records, which are only in remote storage.
    */
   async #requestLocalStart({ topicId, partition: index, log }: LocalReplica, { partition }: Effect<'requestLocalStart'>): Promise<void> {
     const isEmpty = log.localStartOffset === log.logEndOffset

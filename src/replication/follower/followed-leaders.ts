@@ -12,7 +12,7 @@ interface Options {
   /** Returns this broker's id and current broker epoch. */
   readonly self: () => IsrMember
   readonly fail: (error: Error) => void
-  /** Shared by the fetchers of all leaders. */
+  /** Enforces follower.replication.throttled.rate. The fetchers of all leaders share it. */
   readonly throttle: CatchUpThrottle
   readonly isThrottled: (replica: LocalReplica) => boolean
 }

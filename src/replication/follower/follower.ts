@@ -76,7 +76,7 @@ export interface FollowedPartition {
   isValidated: boolean
   acknowledgedOffset: number
   leaderHighWatermark: number
-  /** Bytes appended since this object was created. `writtenBefore` is the log's `totalWrittenBytes` at its creation. */
+  /** Bytes appended to the log since this broker began to follow in this epoch. `writtenBefore` is `log.totalWrittenBytes` at that time. */
   appendedBytes: number
   readonly writtenBefore: number
   unwrittenBytes: number
@@ -92,7 +92,7 @@ export interface FollowerState {
   readonly changed: Set<FollowedPartition>
   /** The partitions that the next request removes from the fetch session. */
   forgotten: PartitionId[]
-  /** 0: there is no session, and the next request begins one. */
+  /** The id of the fetch session; 0 if there is none, so that the next request starts one. */
   sessionId: number
   sessionEpoch: number
   requestCount: number
@@ -104,7 +104,7 @@ export interface FollowerState {
   /** True while a response is being processed. The next request waits until its records are appended. */
   isProcessingResponse: boolean
   backlogBytes: number
-  /** Partitions whose last acknowledged offset has not shown up in the leader's high watermark. The ack may be lost, so it is resent. */
+  /** Partitions whose high watermark has not reached the offset that this follower acknowledged. The ack may be lost, so it is resent. */
   readonly unconfirmed: Set<FollowedPartition>
   repeatedAtMs: number
   /** Number of consecutive failed fetches from this leader. */
@@ -167,13 +167,13 @@ export type FollowerEffect =
       readonly positions: readonly FetchPosition[]
       readonly forgotten: readonly PartitionId[]
     }
-  /** Report the log's durable offset to the leader (`takeAck`). */
+  /** Tell the leader up to which offset this log is durable. `takeAck` returns the offset to send. */
   | { readonly type: 'ack'; readonly partition: FollowedPartition }
   | { readonly type: 'append'; readonly partition: FollowedPartition; readonly response: PartitionResponse }
   | { readonly type: 'followHighWatermark'; readonly partition: FollowedPartition; readonly offset: number }
   | { readonly type: 'moveLogStart'; readonly partition: FollowedPartition; readonly offset: number }
   | { readonly type: 'truncate'; readonly partition: FollowedPartition; readonly offset: number }
-  /** As `truncate`, but the records after `offset` are saved first. */
+  /** Save the records from `offset` on to a separate file, and then truncate the log to `offset`. */
   | { readonly type: 'saveAndTruncate'; readonly partition: FollowedPartition; readonly offset: number }
   /** Empty the log, and restart it at `offset`. */
   | { readonly type: 'resetLog'; readonly partition: FollowedPartition; readonly offset: number }
@@ -280,7 +280,8 @@ export function step(state: FollowerState, event: FollowerEvent, now: number): r
       takeLocalStart(at, event.partition, event.start)
       break
     case 'reported':
-      // If the leader is being replaced, keep the records, and retry until the metadata log names the new leader.
+      // The leader lacks committed records that this follower has. If the controller is replacing that leader, do not truncate them: retry
+      // the fetch until the metadata log names the new leader.
       if (event.isReplaced) backOff(at, event.partition, { ms: state.settings.fetchBackoffMs })
       else at.effects.push({ type: 'saveAndTruncate', partition: event.partition, offset: event.endOffset })
       break
@@ -350,7 +351,7 @@ function noteProgress(at: Step, partition: FollowedPartition | undefined): void 
   const wasFull = state.backlogBytes > state.maxBacklogBytes
   countUnwritten(state, partition)
   if (wasFull && state.backlogBytes <= state.maxBacklogBytes) fetchSoon(at)
-  // The log has dropped unwritten records because the disk is full. Fetch again from its new end.
+  // A fetch offset beyond the log end means that a full disk made the log drop unwritten records. Fetch them again.
   if (!partition.isPaused && partition.fetchOffset > log.logEndOffset) listAgain(at, partition)
   if (partition.isValidated && log.ackableOffset > partition.acknowledgedOffset) at.effects.push({ type: 'ack', partition })
 }
@@ -358,7 +359,7 @@ function noteProgress(at: Step, partition: FollowedPartition | undefined): void 
 function countUnwritten(state: FollowerState, partition: FollowedPartition): void {
   const { log } = partition.replica
   const written = log.totalWrittenBytes - partition.writtenBefore
-  // Nothing is waiting to be written, so reset the count. It may include bytes that were dropped because the disk was full.
+  // If nothing is waiting to be written, correct `appendedBytes`. It may include bytes that a full disk made the log drop.
   if (log.writtenOffset >= log.logEndOffset) partition.appendedBytes = written
   const unwritten = Math.max(0, partition.appendedBytes - written)
   state.backlogBytes += unwritten - partition.unwrittenBytes
@@ -405,7 +406,7 @@ function fetch({ state, effects }: Step): void {
   for (const partition of isFirst ? state.partitions.values() : state.changed) {
     if (!partition.isPaused) positions.push(positionOf(partition, request))
   }
-  // A request may both remove and list a partition. The leader removes it first, and then adds it as new.
+  // A partition may be in both `forgotten` and `positions`. The leader first removes it from the fetch session, and then adds it as new.
   const forgotten = isFirst ? [] : state.forgotten
   state.changed.clear()
   state.forgotten = []
@@ -491,7 +492,7 @@ function noteAppend(at: Step, { partition, response, waitMs, error }: Extract<Fo
   followOffsets(at, partition, response)
 }
 
-/** Continues fetching after an append. A throttled partition leaves the session meanwhile, so that the leader does not resend records. */
+/** Continues fetching after an append. A throttled partition leaves the fetch session for `waitMs`, or the leader would resend records. */
 function continueFetching({ state, effects }: Step, partition: FollowedPartition, waitMs: number): void {
   if (waitMs === 0) {
     state.changed.add(partition)
@@ -619,8 +620,8 @@ function resendAcks({ state, now, effects }: Step): void {
 }
 
 /**
- * True if the leader's high watermark proves that it received the last acknowledged offset. That works only for a member of the ISR,
- * because the high watermark does not wait for other replicas.
+ * True if the high watermark has reached the offset that this follower acknowledged, which proves that the leader got the ack. This holds
+ * only for a member of the ISR, because the high watermark does not wait for other replicas.
  */
 function isConfirmed({ replica, acknowledgedOffset, leaderHighWatermark }: FollowedPartition): boolean {
   return acknowledgedOffset <= leaderHighWatermark && replica.isInSync

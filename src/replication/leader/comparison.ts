@@ -13,16 +13,25 @@ import { COMPARISON_MS, type Witnesses, witnessesOf } from './witnesses.ts'
 export class LogComparison {
   readonly #replica: LocalReplica
   readonly #world: ReplicaWorld
-  /** True once this replica has led, or has fetched successfully, since the broker started. Only its first role waits for a comparison. */
+  /**
+   * True once this replica has led, or has fetched successfully, since the broker started. If it leads before that, clients may have to
+   * wait until another replica confirms that the restart lost no records.
+   */
   #hadRole = false
-  /** True if the log had records when it was opened. An empty log may just be a new partition whose first leader died early. */
+  /**
+   * True if the log had records when it was opened. An empty log is not suspected of data loss unless the partition has an ELR, because it
+   * may belong to a new partition whose first leader died early.
+   */
   readonly #hadRecords: boolean
-  /** The log may have lost its end, and has not been compared with another since. */
+  /** True if the log may have lost its newest records, and has not been compared with another replica's log since. */
   #isDoubted: boolean
-  /** The replica was elected uncleanly, and its log has not been compared with another since. */
+  /** True if this replica was elected uncleanly, and its log has not been compared with another replica's log since. */
   #isUnclean = false
   readonly #openedAtMs: number
-  /** The replicas that had yet to confirm this log when the last leadership ended. Cleared after a successful fetch as a follower. */
+  /**
+   * The replicas that this broker was still waiting for when it last stopped leading, to confirm that its log has lost no records. Cleared
+   * after a successful fetch as a follower.
+   */
   #witnesses: Witnesses | undefined
   #waitForWitness: Timer | undefined
   /** The followers that turned out to have a longer log than this leader, with the state of the leadership transfer to each. */
@@ -37,7 +46,7 @@ export class LogComparison {
     this.#openedAtMs = world.clock.now()
   }
 
-  /** True while this leader must not serve clients, because its log has not been compared yet. */
+  /** True while this leader must not serve clients, because it has not yet compared its log with other replicas to rule out data loss. */
   get isPending(): boolean {
     return this.#waitForWitness !== undefined || this.#search !== undefined
   }
@@ -52,13 +61,14 @@ export class LogComparison {
    * @param o.isAutomatic  true if the topic has unclean.leader.election.enable
    */
   elected(reason: SearchReason, o: { readonly isAutomatic: boolean }): void {
-    // When a whole cluster starts, the first broker to come up wins the unclean election. So also wait for brokers that are still fenced.
+    // When a whole cluster starts, the first broker to come up wins the unclean election. So the search for the most complete log must also
+    // wait for brokers that are still fenced, which `#isDoubted` makes it do.
     const isStarting = o.isAutomatic && !this.#hadRole && this.#world.clock.now() < this.#openedAtMs + COMPARISON_MS
     this.#isDoubted ||= reason === 'doubted' || isStarting
     this.#isUnclean ||= reason === 'unclean'
   }
 
-  /** The replicas that can confirm this log in the leader epoch that is about to begin; undefined if no confirmation is needed. */
+  /** The replicas whose fetch can confirm, in the new leader epoch, that this log has lost no records; undefined if there is no need. */
   witnessesFor(state: PartitionImage): Witnesses | undefined {
     const { leader } = this.#replica
     if (this.#hadRole) return leader === undefined ? this.#witnesses : leader.witnesses
@@ -93,7 +103,7 @@ export class LogComparison {
     this.#search?.review()
   }
 
-  /** Stops holding clients back: another replica has confirmed this log, or the wait has timed out. */
+  /** Lets this leader serve clients: another replica has confirmed that the log has lost no records, or the wait for that has timed out. */
   endWaitForWitness(): void {
     if (this.#waitForWitness === undefined) return
     this.#waitForWitness.cancel()
@@ -102,8 +112,8 @@ export class LogComparison {
   }
 
   /**
-   * True if this follower may take over when it has a longer log. That holds for the replicas in `leader.witnesses` while this log is
-   * unconfirmed, unless the controller has refused the transfer.
+   * True if this follower may take over the leadership, should its log be longer than this leader's. That holds for the replicas that a
+   * restarted leader still waits for to rule out data loss, unless the controller has refused the transfer.
    */
   mayYieldTo(followerId: number): boolean {
     const { brokerIds = [], standIns } = this.#replica.leader?.witnesses ?? {}
@@ -136,7 +146,8 @@ export class LogComparison {
       return
     }
     const { log } = this.#replica
-    // Persist that the comparison is still due. This replica is in the ISR now, so after a restart its election would look clean.
+    // Store on disk that this log must still be compared with the other replicas. This replica is in the ISR now, so after a restart its
+    // election would look clean.
     log.markUncompared(true)
     const found = (id: number | undefined) => void this.#endSearch(leader, id)
     const reason = this.#isUnclean ? 'unclean' : 'doubted'

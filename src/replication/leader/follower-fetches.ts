@@ -37,14 +37,14 @@ type Effect<T extends SessionEffect['type']> = Extract<SessionEffect, { type: T 
 
 export interface FollowerResponse {
   readonly chunks: readonly Uint8Array[]
-  /** Must be called when the chunks are no longer used. */
+  /** Releases the buffers of this response. The caller must call it when the response has been sent or dropped. */
   readonly sent: () => void
 }
 
 interface Options {
   readonly replicaOf: (topicId: Uuid, partition: number) => LocalReplica | undefined
   readonly image: () => MetadataImage
-  /** Shared by all followers. */
+  /** Enforces leader.replication.throttled.rate. All followers share it. */
   readonly throttle: CatchUpThrottle
   readonly isThrottled: (replica: LocalReplica) => boolean
 }
@@ -54,7 +54,7 @@ export class FollowerFetches {
   readonly paces = new Map<number, FollowerPace>()
   readonly #env: Env
   readonly #o: Options
-  /** By the follower's node id. */
+  /** The fetch session of each follower, by node id. */
   readonly #sessions = new Map<number, Session>()
   readonly #memory: ReadMemory
   readonly #world: SessionWorld

@@ -37,7 +37,7 @@ const RESPONSE_BYTES = 1024 * 1024
 
 /** A read-only view of this broker's replica. The functions here change the replica only through effects. */
 export interface LedReplica {
-  /** Undefined: this broker does not lead the partition. */
+  /** The replica's state as leader; undefined if this broker does not lead the partition. */
   readonly leader:
     | {
         readonly leaderEpoch: number
@@ -59,12 +59,12 @@ export interface LedReplica {
 
 /** The parts of the broker that a fetch session uses. */
 export interface SessionWorld {
-  /** Undefined: the log is not open. */
+  /** This broker's replica of the partition; undefined if its log is not open. */
   replicaOf(topicId: Uuid, partition: number): LedReplica | undefined
   /** The partition's leader epoch in this broker's metadata; undefined if the partition is unknown. */
   leaderEpochOf(topicId: Uuid, partition: number): number | undefined
   isThrottled(topicId: Uuid, partition: number): boolean
-  /** Shared by the sessions of all followers. */
+  /** Enforces leader.replication.throttled.rate. The sessions of all followers share it. */
   readonly throttle: { readonly waitMs: number; readonly maxBytes: number; took(bytes: number): void }
 }
 
@@ -93,12 +93,14 @@ export interface FetchedPartition {
   /** The last high watermark that was sent to the follower in this leader epoch; -1: none, or an error was sent since. */
   sentHighWatermark: number
   sentLogStartOffset: number
-  /** True if the last valid fetch was at the end of the written log. `writtenBytesAtFetch` is the log's `totalWrittenBytes` then. */
+  /**
+   * True if the follower had all written records at its last valid fetch. `writtenBytesAtFetch` is `log.totalWrittenBytes` at that time.
+   */
   isAtEnd: boolean
   writtenBytesAtFetch: number
 }
 
-/** A response whose records are being read. */
+/** A fetch response that is being built, while its records are read from the logs. */
 export interface PendingResponse {
   readonly request: number
   readonly maxBytes: number
@@ -146,7 +148,7 @@ export type SessionEvent =
   | { readonly type: 'requested'; readonly forgotten: FetchRequest['forgottenTopicsData'] }
   /** The request lists a partition, to add it to the session or to update its fetch offset. */
   | { readonly type: 'listed'; readonly topicId: Uuid; readonly position: FetchPosition }
-  /** All partitions of the request have been delivered. The session now responds, or parks the request. */
+  /** Follows the `listed` event of a fetch request's last partition. The session now responds, or parks the request. */
   | { readonly type: 'requestEnded'; readonly maxWaitMs: number; readonly minBytes: number; readonly maxBytes: number }
   /** The turn of the event loop has ended, so all changes from that turn can go into one response. */
   | { readonly type: 'turnEnded' }
@@ -367,8 +369,8 @@ function validate(at: Step, partition: FetchedPartition): void {
     effects.push({ type: 'reportLogEnd', partition })
   } else if (logCheck === 'good') effects.push({ type: 'recordFetch', partition })
   else if (hasMore(partition, logCheck) && replica?.comparison?.mayYieldTo(session.followerId) === true) {
-    // The follower has more records than this restarted leader, so let it lead instead of truncating them. They may be committed, even if
-    // the follower crashed before it stored that high watermark.
+    // The follower has more records than this restarted leader, so let it lead instead of truncating them. They may be committed even if
+    // they are above the follower's high watermark, which a crash can set back.
     setLogCheck(at, partition, 'pending')
     effects.push({ type: 'yield', partition })
   } else setLogCheck(at, partition, logCheck)
@@ -384,7 +386,8 @@ function checkLog({ world, followerId }: FollowerSession, { topicId, position, r
   const { currentLeaderEpoch, lastFetchedEpoch, fetchOffset } = position
   const leader = replica?.leader
   if (replica === undefined || leader === undefined || currentLeaderEpoch > leader.leaderEpoch) {
-    // This broker does not lead that epoch. A follower with an outdated epoch gets an error. Any other waits for this broker to catch up.
+    // This broker is not the leader in the epoch that the follower names. If that epoch is outdated, the follower gets an error. Otherwise
+    // the fetch waits, because this broker may be about to become the leader.
     const leaderEpoch = world.leaderEpochOf(topicId, position.partition)
     const isBehind = leaderEpoch !== undefined && currentLeaderEpoch < leaderEpoch
     return isBehind ? { errorCode: NOT_LEADER_OR_FOLLOWER, logStartOffset: -1 } : 'pending'
@@ -451,7 +454,7 @@ function makeReady({ session, effects }: Step, partition: FetchedPartition): voi
 /** Responds, or parks the request. A session's first request is never parked, because the follower needs the session id to continue. */
 function respondOrPark(at: Step, { maxWaitMs, minBytes, maxBytes }: Extract<SessionEvent, { type: 'requestEnded' }>): void {
   const { session, effects } = at
-  // An incremental fetch omits idle partitions. Count it as a fetch of them anyway, or the follower could never rejoin their ISR.
+  // An incremental fetch omits idle partitions. Treat those as fetched anyway, or the follower could never rejoin their ISR.
   for (const partition of session.outOfSync) if (partition.logCheck === 'good' && !hasRecords(partition)) validate(at, partition)
   session.outOfSync.clear()
   if (session.requestCount === 1 || maxWaitMs <= 0) {
@@ -540,8 +543,8 @@ function fill(at: Step, response: PendingResponse): void {
 }
 
 /**
- * False if a newer request has listed the partition while this response was being read from disk. The partition then belongs in the newer
- * response. The follower would ignore it in this one, and the leader sends each change only once.
+ * False if a newer fetch request has listed the partition while this response was being built. The follower would then ignore the partition
+ * in this response, and miss changes that the leader sends only once. So the partition goes into the newer response.
  */
 function belongsTo({ listedIn }: FetchedPartition, { request }: PendingResponse): boolean {
   return listedIn <= request
@@ -557,7 +560,8 @@ function addStale({ stale }: FollowerSession, response: PendingResponse): void {
 }
 
 function takeRead({ session }: Step, { response, partition, position, replica, result }: Extract<SessionEvent, { type: 'read' }>): void {
-  // A newer request has listed the partition during the read. The follower would ignore even an error in this response, and never retry.
+  // Drop the result, even an error, if a newer request has listed the partition during the read. The follower would ignore the partition in
+  // this response, and so would never retry after the error.
   if (partition.position !== position) return
   if (typeof result === 'number') {
     partition.logCheck = { errorCode: result, logStartOffset: replica.log.logStartOffset }
@@ -567,7 +571,7 @@ function takeRead({ session }: Step, { response, partition, position, replica, r
   }
   // Drop the result if, during the read, the follower has removed the partition, or the leadership has ended.
   if (partition.replica !== replica || partition.logCheck !== 'good' || replica.leader === undefined) return
-  // The next batch did not fit into this response.
+  // The read is empty although there are records, so the next batch did not fit. The partition stays ready for the next response.
   if (result.length === 0 && hasRecords(partition)) return
   session.ready.delete(partition)
   response.partitions.set(partition, responseWith(partition, result))

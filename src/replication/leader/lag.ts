@@ -12,19 +12,27 @@ import { type FollowerPace, roundTripMsOf, silentMsOf } from './follower-pace.ts
 
 /** A follower that goes on fetching may lag for at most this long, unless replica.lag.time.max.ms is longer. It is Kafka's default. */
 const LONGEST_LAG_MS = 30_000
-/** Extra lag allowed, in round trips of the follower. It fetches 1 MiB per round trip, and producers can have far more in flight. */
+/**
+ * A follower's lag limit grows by this many of its network round trips. It fetches only 1 MiB per round trip, so it needs many of them to
+ * copy a burst of writes.
+ */
 const LAG_ROUND_TRIPS = 200
 /**
- * Extra lag allowed, in flush times of the leader. Measured lag covers up to two catch-up rounds (`Follower.goalOffset`), and each round
- * can wait for two flushes on the leader and two on the follower.
+ * A follower's lag limit grows by this many flush durations of the leader. Measured lag spans up to two rounds of catching up with the
+ * leader's log end. Each round can wait for two flushes on the leader and two on the follower: 2 × (2 + 2).
  */
 const LAG_FLUSHES = 8
-/** If flushes take `leastMs` or longer, a failed follower stays out of the ISR for `flushes` flush times, but at most `mostMs`. */
+/**
+ * On a leader whose flushes take `leastMs` or longer, a follower that was fenced or lagged must wait before it rejoins the ISR. The wait is
+ * `flushes` × the flush duration, at most `mostMs`.
+ */
 const PROBATION = { leastMs: 500, flushes: 10, mostMs: 20_000 }
 
-/** Measurements that adjust the lag limit. A missing time counts as 0, and a follower that is not in `paces` counts as not fetching. */
+/**
+ * Measurements that adjust how long a follower may lag. Durations default to 0. A follower that is not in `paces` counts as not fetching.
+ */
 export interface Slowness {
-  /** The recurring delay of this node's timers (src/env/lateness.ts). */
+  /** How late this node's timers have repeatedly fired, in milliseconds (src/env/lateness.ts). */
   readonly delayMs?: number
   /** The longest recent flush of this node. */
   readonly flushMs?: number
@@ -44,10 +52,10 @@ interface LedPartition {
 
 /** A follower that lacks records. */
 interface Behind {
-  /** The last time at which it had all records. */
+  /** The last time at which the follower had all of the leader's records. */
   readonly caughtUpMs: number
   readonly lateness: Lateness
-  /** Negative before its first fetch in this leader epoch. */
+  /** The follower's last fetch offset; negative before its first fetch in this leader epoch. */
   readonly fetchOffset: number
 }
 
@@ -78,7 +86,10 @@ export function withoutLagging(
   return alive.length >= effectiveMinIsr ? alive : inTime
 }
 
-/** True if the follower failed too recently to rejoin the ISR. On slow disks, another failure would block writes for several flushes. */
+/**
+ * True if the follower was fenced or lagged too recently to rejoin the ISR. This applies only on slow disks, where removing it from the ISR
+ * again would block writes for several flushes.
+ */
 export function isOnProbation({ failedMs }: { readonly failedMs: number }, { flushMs = 0 }: Slowness, now: number): boolean {
   return flushMs >= PROBATION.leastMs && now < failedMs + Math.min(PROBATION.flushes * flushMs, PROBATION.mostMs)
 }

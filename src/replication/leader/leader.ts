@@ -44,31 +44,33 @@ export interface LeaderReplica {
   effectiveMinIsr: number
   leaseUntilMs: number
   logEndOffset: number
-  /** The end of this broker's durable records: the written or the flushed offset, as the topic's flush.messages says. */
+  /**
+   * This broker may acknowledge records below this offset. It is the flushed offset with flush.messages=1, otherwise the written offset.
+   */
   ackableOffset: number
   /** Exclusive; consumers read below it. Never moves back within a leader epoch. */
   highWatermark: number
   /** All replicas but the leader, by broker id. */
   readonly followers: Map<number, Follower>
-  /** Set after a restart, until one of these replicas confirms that this log has lost no records (witnesses.ts). */
+  /** After a restart: the replicas whose fetch can confirm that this log has lost no records. Undefined once one of them has. */
   witnesses: Witnesses | undefined
   lastTickMs: number
   /** The longest recent flush of this node, as of the last tick. */
   flushMs: number
   /** Bytes that the high watermark has passed since this leadership began. Parked fetches use it to count how much they could read. */
   visibleBytes: number
-  /** The sizes of appended batches, the oldest first. Those before index `firstUnseen` are already counted in `visibleBytes`. */
+  /** The sizes of appended batches, the oldest first. Those from index `firstUnseen` on are not yet visible to consumers. */
   readonly unseen: { readonly endOffset: number; readonly sizeBytes: number }[]
   firstUnseen: number
 }
 
 /** The leader's view of one follower. Its progress is reset when the leader epoch or the follower's broker epoch changes. */
 export interface Follower {
-  /** The follower's broker epoch under which this progress was reported; -1 if none yet. */
+  /** The broker epoch that the follower had when it reported the offsets in this object; -1 if it has reported none. */
   brokerEpoch: number
   /** The broker epoch in the metadata log; -1: the broker is not registered. */
   registeredEpoch: number
-  /** Registered and not fenced. */
+  /** True if the follower's broker is registered, not fenced, and not shutting down. */
   isLive: boolean
   isDemoted: boolean
   /** The last time at which the follower was fenced, or proposed for removal from the ISR. */
@@ -77,27 +79,30 @@ export interface Follower {
   hasFetched: boolean
   /** The follower's durable offset when it was last removed from the ISR for lagging; -1 if it never was. */
   droppedAtOffset: number
-  /** The offset of the last fetch without divergence; -1: none in this epoch. Below it the follower has the same records as the leader. */
+  /** The follower's last valid fetch offset, below which its log matches the leader's; -1 if it has none in this leader epoch. */
   fetchOffset: number
   /** The durable offset that the follower last acknowledged. It can be ahead of `fetchOffset`, because an ack can overtake a fetch. */
   acknowledgedOffset: number
   logStartOffset: number
   /** The last time at which the follower had all records. */
   caughtUpMs: number
-  /** The leader's log end offset at time `goalMs`. When the follower reaches it, `caughtUpMs` moves to `goalMs`, and a new goal is set. */
+  /**
+   * The offset that the follower must reach next: the leader's log end offset at time `goalMs`. A follower that reaches it counts as caught
+   * up as of `goalMs`, and the current log end offset becomes its next goal.
+   */
   goalOffset: number
   goalMs: number
-  /** The follower's recent delays in reaching `goalOffset`. Repeated delays raise its lag limit. */
+  /** The follower's recent delays in catching up with the leader's log end. Repeated delays raise its lag limit. */
   readonly lateness: Lateness
 }
 
 /** The state of a broker in the metadata log. */
 export interface BrokerState {
   readonly brokerId: number
-  /** -1: not registered. */
+  /** The epoch of the broker's registration; -1 if it is not registered. */
   readonly brokerEpoch: number
   readonly isLive: boolean
-  /** True if the controller has marked the broker as slow, and this partition does not depend on it. Default: false. */
+  /** True if the controller has marked the broker as slow, and the partition can do without its replica. Default: false. */
   readonly isDemoted?: boolean
 }
 
@@ -109,9 +114,9 @@ export type ReplicaEvent =
   /** A follower sent a valid fetch: it has this leader epoch, its offset is in range, and the logs do not diverge. */
   | { readonly type: 'followerFetched'; readonly follower: IsrMember; readonly fetchOffset: number; readonly logStartOffset: number }
   | { readonly type: 'followerAcked'; readonly follower: IsrMember; readonly leaderEpoch: number; readonly ackableOffset: number }
-  /** A replica wants to hand over records before it fetches (`LocalReplica.offeredBy`). So ISR expansion must not wait for its fetch. */
+  /** A replica has records to hand over to this leader, and fetches only afterwards. So ISR expansion must not wait for its fetch. */
   | { readonly type: 'recordsOffered'; readonly brokerId: number }
-  /** A follower has a longer log than this leader, whose log is still unconfirmed after a restart (witnesses.ts). */
+  /** A follower has a longer log than this leader, which has restarted and has not yet ruled out that it lost records (witnesses.ts). */
   | { readonly type: 'followerIsAhead' }
   | { readonly type: 'brokerChanged'; readonly broker: BrokerState }
   | {
@@ -145,7 +150,7 @@ export function becomeLeader(
     leaderEpoch: number
     partitionEpoch: number
     isr: readonly number[]
-    /** All replicas; the leader may be among them. */
+    /** The brokers of the partition's replicas. The list may include the leader itself. */
     replicas: readonly BrokerState[]
     effectiveMinIsr: number
     lagTimeMaxMs: number
@@ -243,7 +248,7 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       if (replica.witnesses?.brokerIds.includes(event.brokerId)) replica.witnesses = { ...replica.witnesses, awaitedUntilMs: now }
       return expand(replica, now)
     case 'followerIsAhead':
-      // This leader may well have lost records. From now on only a member of the ISR or ELR can confirm its log, not a lagging replica.
+      // A follower has a longer log, so this leader may have lost records. From now on only an ISR or ELR member can rule that out.
       if (replica.witnesses !== undefined) replica.witnesses = { ...replica.witnesses, standIns: undefined }
       return NOTHING
     case 'tick':
@@ -258,7 +263,7 @@ export function hasEnoughReplicas(replica: LeaderReplica, now: number): boolean 
   return replica.isr.length >= replica.effectiveMinIsr && now <= replica.leaseUntilMs
 }
 
-/** Whether the high watermark covers everything that earlier leaders may have acknowledged. Before that, the latest offset is unknown. */
+/** True once the high watermark covers all that earlier leaders may have acknowledged. Until then, ListOffsets has no latest offset. */
 export function knowsLatest(replica: LeaderReplica): boolean {
   return replica.highWatermark >= replica.epochStartOffset
 }
@@ -309,8 +314,8 @@ const NOTHING: readonly ReplicaEffect[] = []
 // ------------------------------------------------------------------------------------------------------------------------ high watermark
 
 /**
- * Advances the high watermark to the smallest ackable offset in the maximal ISR (committed and proposed members). It never moves back. It
- * stands while the committed ISR is below min.insync.replicas, or the broker's lease has expired.
+ * Advances the high watermark to the smallest durable offset in the maximal ISR (committed and proposed members). It never moves back. It
+ * does not advance while the committed ISR is below min.insync.replicas, or the broker's lease has expired.
  *
  * Example: leader 1 has flushed up to 10, follower 2 up to 9, and follower 3 up to 7. The ISR is [1, 2], and [1, 2, 3] is proposed. The
  * high watermark stops at 7, because the controller may already have added 3, and could elect it. If the proposal is refused, the high
@@ -410,7 +415,8 @@ function progressed(
   else if (offset >= follower.goalOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.goalMs)
   if (offset >= follower.goalOffset) {
     const limitMs = replica.lagTimeMaxMs
-    // Measured lag can cover two consecutive goals. So a goal counts as late if it takes more than a third of the lag limit.
+    // The follower's lag can add up over two consecutive catch-ups to `goalOffset`, so each must take less than half the lag limit. To
+    // leave a margin, the time beyond a third counts as a delay. Repeated delays raise the limit.
     if (offsetBefore < follower.goalOffset) noteLate(follower.lateness, { lateMs: now - follower.goalMs - limitMs / 3, limitMs }, now)
     follower.goalOffset = replica.logEndOffset
     follower.goalMs = now
@@ -457,7 +463,7 @@ function noteBroker(replica: LeaderReplica, follower: Follower, broker: BrokerSt
   if (broker.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, broker.brokerEpoch, now)
 }
 
-/** The follower has registered again: its progress is unknown, and it has lagTimeMaxMs to catch up. */
+/** Resets a follower's progress after its broker has registered again. The follower then has `lagTimeMaxMs` to catch up. */
 function beginProgress(replica: LeaderReplica, follower: Follower, brokerEpoch: number, now: number): void {
   follower.brokerEpoch = brokerEpoch
   follower.fetchOffset = follower.acknowledgedOffset = follower.logStartOffset = follower.droppedAtOffset = UNKNOWN_OFFSET
@@ -472,7 +478,7 @@ function shrink(replica: LeaderReplica, tick: Extract<ReplicaEvent, { type: 'tic
   const { lagTimeMaxMs } = replica
   const pausedMs = now - replica.lastTickMs - lagTimeMaxMs
   replica.lastTickMs = now
-  // This broker itself was paused, and could not notice the progress of its followers.
+  // A long gap between ticks means that this broker was paused. Do not count that time as lag of its followers.
   if (pausedMs > 0) {
     for (const follower of replica.followers.values()) follower.caughtUpMs = Math.min(now, follower.caughtUpMs + pausedMs + lagTimeMaxMs)
     return NOTHING

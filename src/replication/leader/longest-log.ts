@@ -25,10 +25,11 @@ export function searchReasonOf(
   if (before.isr.includes(leader) || before.elr.includes(leader)) return undefined
   // The last step of a reassignment can add a replica to the ISR and elect it in one change. That is a clean election.
   if (before.removingReplicas.includes(before.leader) && !replicas.includes(before.leader)) return undefined
-  // The partition had a leader, so this is not an operator's unclean election. It is the transfer to a replica with a longer log, which a
-  // controller of release 0.5.0 writes as a single change.
+  // An operator can force an unclean election only if there is no leader. Here there was one, so it has handed over to a replica with a
+  // longer log. A controller of release 0.5.0 writes that handover as a single change.
   if (before.leader !== -1 && topic.electsUncleanly !== true) return 'doubted'
-  // A gap in the partition epoch means that a snapshot skipped changes. The replica may have joined the ISR in one of them.
+  // A jump in the partition epoch means that a metadata snapshot skipped changes. The new leader may have joined the ISR in one of them, so
+  // its election may have been clean.
   return before.lastKnownElr.includes(leader) || partitionEpoch > before.partitionEpoch + 1 ? 'doubted' : 'unclean'
 }
 
@@ -37,7 +38,7 @@ export interface LogEnd {
   readonly logStartOffset: number
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
-  /** The follower's leader epochs, starting with that of its last committed record. Empty from release 0.4.0 and older. */
+  /** The follower's leader epochs, starting with that of its last committed record. Empty if it runs release 0.4.0 or older. */
   readonly recentEpochs: readonly EpochEntry[]
 }
 
@@ -60,7 +61,7 @@ export class LongestLogSearch {
   readonly #o: SearchOptions
   /** The log end of each follower that has fetched, by broker id. */
   readonly #ends = new Map<number, LogEnd>()
-  /** Undefined when the search is over. */
+  /** Ends the search for the most complete log at its deadline; undefined when the search is over. */
   #timer: Timer | undefined
 
   constructor(o: SearchOptions) {

@@ -2,9 +2,12 @@
 // it first leads, it waits for a *witness*: another member of the ISR or ELR, whose fetch shows whether the leader lacks records.
 import type { PartitionImage } from '../../metadata/image/image.ts'
 
-/** How long a new leader waits at most for other replicas to confirm its log. */
+/** The longest time that a new leader waits for other replicas to confirm that its log has lost no records. */
 export const COMPARISON_MS = 10_000
-/** How long the leader waits for an ISR or ELR member before a demoted replica may confirm its log. Nodes that start together need less. */
+/**
+ * How long a restarted leader waits for an ISR or ELR member to confirm that its log is complete. After that, a replica that left the ISR
+ * for being slow may confirm it instead. Nodes that are started together come up within this time.
+ */
 const STAND_IN_MS = 500
 
 /**
@@ -16,11 +19,11 @@ const STAND_IN_MS = 500
  */
 export interface Witnesses {
   readonly brokerIds: readonly number[]
-  /** After this time, the leader stops waiting for these replicas, and lets others join the ISR. */
+  /** After this time, other replicas may join the ISR even if none of `brokerIds` has fetched. */
   readonly awaitedUntilMs: number
   /**
-   * Fallback replicas, which left the ISR because their brokers were slow, but kept fetching. Their confirmation is weaker, because they
-   * may lack the same records as the leader. So it counts only from `fromMs` on, and only while no witness is live.
+   * Fallback replicas for confirming that the leader has lost no records. They left the ISR because their brokers were slow, and may lack
+   * the same records as the leader. So their fetch counts only from `fromMs` on, and only while no awaited ISR or ELR member is live.
    */
   readonly standIns?: { readonly brokerIds: readonly number[]; readonly fromMs: number } | undefined
 }
@@ -37,7 +40,7 @@ export function witnessesOf(state: PartitionImage, wasDemoted: (brokerId: number
   return { brokerIds, awaitedUntilMs: now + COMPARISON_MS, standIns }
 }
 
-/** True if no witness is live, and a fallback replica has confirmed the leader's log with a valid fetch (`fetchOffset` is not -1). */
+/** True if none of the awaited ISR or ELR members is live, and a fallback replica (`standIns`) has fetched without diverging. */
 export function isConfirmedByStandIn(
   { brokerIds, standIns }: Witnesses,
   followers: ReadonlyMap<number, { readonly isLive: boolean; readonly fetchOffset: number }>,
