@@ -86,7 +86,7 @@ function addNode(ottla: Command): void {
   }
   client(node.command('drain <id>'))
     .description('Move all replicas off a broker while it stays in service. Without --execute, this is a dry run.')
-    .option('--execute', 'make the moves and wait until they are finished; after an interruption, the same command continues')
+    .option('--execute', 'make the moves and wait until they are finished; after an interruption, run the command again to resume')
     .option('--throttle <bytes>', 'maximum bytes per second that each broker sends or receives for these moves, such as 10MB')
     .option('--no-wait', 'do not wait until the moves are finished')
     .action(async (id, options) => (await import('./move/drain.ts')).drain(id, options))
@@ -148,7 +148,7 @@ function addPartition(ottla: Command): void {
       `
 If the last in-sync replica of a partition is damaged or lost with its broker, the partition has no leader and cannot be read or written. An
 election with --unclean shows each replica's log end, and elects the running replica with the best log: the latest epoch of the last record,
-then the highest offset. It waits up to 10 s for them. Damaged bytes are kept in logs/set-aside of the broker's data directory.`,
+then the highest offset. It waits up to 10 s for the replicas to report their log ends. Damaged bytes are kept in logs/set-aside of the broker's data directory.`,
     )
     .action(async options => (await import('./partition.ts')).elect(options))
   client(partition.command('reassign'))
@@ -181,7 +181,7 @@ function addTransaction(ottla: Command): void {
   client(transaction.command('abort [id]'))
     .description('Abort the open transaction of a transactional id and fence its producer, or abort a hanging transaction in a partition.')
     .option('-t, --topic <name:partition>', 'the partition in which a transaction hangs')
-    .option('--start-offset <n>', 'the offset of its first record')
+    .option('--start-offset <n>', 'the first offset of the hanging transaction')
     .action(async (id, options) => (await import('./transaction.ts')).abort(id, options))
 }
 

@@ -135,5 +135,9 @@ function remoteText({ address }: Place, replica: LocalReplica, unreadable: Remot
   const cause =
     damagedName === undefined ? `are not found in ${address}, so the partition is not backed up either` : `${damagedName} is damaged`
   const some = unreadable.some(({ startOffset }, i) => i > 0 && startOffset > unreadable[i - 1]!.endOffset) ? ' (some of them can)' : ''
-  return unreadableText(replica, range, `they are no longer on local disk, and ${cause}${some}. Bring back the archive that has them`)
+  return unreadableText(
+    replica,
+    range,
+    `they are no longer on local disk, and ${cause}${some}. Bring back the archive that has these records`,
+  )
 }

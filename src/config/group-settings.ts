@@ -64,7 +64,11 @@ const OWN = {
   'share.isolation.level': own('string', 'read_uncommitted', 'Whether a share group reads records of open transactions.', {
     oneOf: ['read_committed', 'read_uncommitted'],
   }),
-  'share.renew.acknowledge.enable': own('boolean', true, 'Whether members may hold a record for longer by renewing its lock.'),
+  'share.renew.acknowledge.enable': own(
+    'boolean',
+    true,
+    'Whether members of a share group may hold a record for longer by renewing its lock.',
+  ),
   'streams.assignor.name': own('string', 'sticky', 'The assignor of the streams group. There is only sticky.', { oneOf: ['sticky'] }),
   'streams.rack.aware.assignment.tags': definitionOf('group.streams.rack.aware.assignment.tags') as KeyDefinition,
   'errors.deadletterqueue.topic.name': own('string', '', 'The topic for records of a share group that failed. Empty: there is none.', {

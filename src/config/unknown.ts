@@ -18,7 +18,7 @@ const WITHOUT_EFFECT: readonly (readonly [RegExp, string])[] = [
   [/^sasl\./, 'nodes do not use SASL to connect to each other'],
   [/^(ssl|security|principal)\./, 'Ottla does not use it'],
   [/^(remote\.log|log\.remote|rsm\.config|rlmm\.config)\./, 'tiered storage uses the archive here (--archive), and needs no plugin'],
-  [/^(metric|metrics|auto\.include\.jmx|telemetry)\./, 'metrics are served in another way'],
+  [/^(metric|metrics|auto\.include\.jmx|telemetry)\./, 'metrics are served for Prometheus (http.listener)'],
 ]
 
 /** Keys that must not be ignored, because users rely on their effect. */

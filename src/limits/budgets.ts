@@ -25,7 +25,8 @@ export const MEMORY = {
     shrinks: true,
     per: 'node',
     whenUsedUp:
-      'connections are paused and resume in order; at twice the budget, those that have waited longest within a request are closed',
+      'connections are paused and resume in order; ' +
+      'at twice the budget, the connections that have waited longest with an incomplete request are closed',
   },
   /** Requests in flight on one connection. */
   requestsOfConnection: { size: 8 * MIB, per: 'client connection', whenUsedUp: 'the connection is paused; a single request may be larger' },
@@ -107,18 +108,22 @@ export const TIME = {
   /** The first fetch requests of a share group wait until the offset at which it begins is stored. */
   shareStart: { size: 5000, per: 'partition', whenUsedUp: 'the partition gets NOT_LEADER_OR_FOLLOWER, and the client retries' },
   /** A produce request waits for a disk budget that is freeing space. */
-  spaceInBudget: { size: 5000, per: 'request', whenUsedUp: 'its batches get KAFKA_STORAGE_ERROR, and clients send them again' },
+  spaceInBudget: { size: 5000, per: 'request', whenUsedUp: 'the waiting batches get KAFKA_STORAGE_ERROR, and clients send them again' },
   /** Asking all coordinators which records are read. */
   groupPositions: { size: 2000, per: 'request', whenUsedUp: 'all records count as unread, and the request is retried' },
   /** The bytes that a follower with a disk budget has granted its leader, unless it renews the grant. */
-  diskGrant: { size: 10_000, per: 'leader', whenUsedUp: "the leader appends without checking that follower's disk budget" },
+  diskGrant: {
+    size: 10_000,
+    per: 'leader',
+    whenUsedUp: 'the leader stops enforcing the disk budget of a follower that has not reported its free space in time',
+  },
   /** Transactions neither begin nor end while the logs are cut for the archive. That usually takes four round trips between nodes. */
   archivePause: { size: 1000, per: 'node', whenUsedUp: 'transactions resume, and the restore point is attempted again' },
   /** A round of the archive waits for partitions with a large backlog. */
   archiveBacklog: {
     size: 30_000,
     per: 'node',
-    whenUsedUp: 'the manifest lists only the records of these partitions that are copied so far',
+    whenUsedUp: 'the manifest lists only the records that have been archived so far',
   },
   /** A round of the archive waits for a broker. */
   archiveCopy: { size: 60_000, per: 'node', whenUsedUp: 'the manifest is written without the new records of that broker' },
@@ -171,7 +176,7 @@ export const COUNTS = {
   /** Uploads of backlogs to the archive, and as many of closed segments. Each holds one part of its object in memory. */
   archiveUploads: { size: 2, per: 'node', whenUsedUp: 'the other partitions wait' },
   /** Places in the archive with the records of one round and partition. Every node keeps about 150 bytes for each. */
-  archiveTails: { size: 100_000, per: 'node', whenUsedUp: 'the records of a partition are copied into one object earlier' },
+  archiveTails: { size: 100_000, per: 'node', whenUsedUp: "a partition's archived records are merged into one object earlier than usual" },
   /** Partitions for which fetch requests wait. */
   awaitedPartitions: { size: 100_000, per: 'node', whenUsedUp: 'fetch requests for more than 100 partitions are answered at once' },
   /** Heartbeats a second from members of consumer, share and streams groups, beyond those of the configured interval. */

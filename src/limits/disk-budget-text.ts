@@ -15,13 +15,14 @@ export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; read
     advice: 'Start the brokers that are down, and upgrade those that run 0.2.0.',
   },
   kept: {
-    cause: "it holds mostly compacted topics, internal topics and the node's own files",
+    cause: "the data directory holds mostly compacted topics, internal topics and the node's own files",
     advice: 'Delete topics, empty logs/set-aside, or raise --max-disk.',
   },
   transaction: {
     cause: 'an open transaction prevents the deletion of all records after its first offset',
     advice:
-      'Let its producer end it, or wait for its timeout; `ottla transaction list` shows it. Use smaller transactions, or raise --max-disk.',
+      'Let the producer end the transaction, or wait for its timeout; `ottla transaction list` shows it. ' +
+      'Use smaller transactions, or raise --max-disk.',
   },
   aborted: {
     cause: 'a group has not committed an offset after the records of an aborted transaction',

@@ -113,7 +113,7 @@ describe('group', () => {
     await shared(group, 1)
     expect(await done(['group', 'describe', group])).toMatch(new RegExp(`^${topic} +1 +1[01] +11 +[01] +ottla-cli-`, 'm'))
     expect(refused(await ottla(at('group', 'reset-offsets', group, '--all-topics', '--to-earliest', '--execute')))).toMatch(
-      /has 1 member[\s\S]*Stop them first/,
+      /has 1 member[\s\S]*Stop the members first/,
     )
     expect(refused(await ottla(at('group', 'delete', group)))).toMatch(/NON_EMPTY_GROUP[\s\S]*ottla group describe/)
     expect(refused(await ottla(at('group', 'delete-offsets', group, '-t', topic)))).toMatch(/GROUP_SUBSCRIBED_TO_TOPIC/)
@@ -164,7 +164,7 @@ describe('group', () => {
     const consumer = kafka.consumer({ groupId, autoCommit: false })
     consumer.assign([{ topic, partition: 0, position: 'earliest' }])
     for (const offset of [1, 2, 3]) await consumer.commit([{ topic, partition: 0, offset }])
-    expect((await ottla(at('group', 'reset-offsets', groupId, '--all-topics', '--to-earliest'))).err).toContain('stop it first')
+    expect((await ottla(at('group', 'reset-offsets', groupId, '--all-topics', '--to-earliest'))).err).toContain('stop that consumer first')
   })
 
   test('reset-offsets creates a group, and explains what it cannot do', async () => {

@@ -68,7 +68,7 @@ test('produce --encode and consume --decode use the schemas of the topic, from _
     expect(await run(`${all} --decode -k |`)).toMatchObject({
       code: 0,
       out: `"42"|${value}\n|plain\n|\0\0\0\0\x07odd\n`,
-      err: expect.stringContaining('offset 2 of payments-0 is not decoded. It begins like a record with schema 7'),
+      err: expect.stringContaining('offset 2 of payments-0 is not decoded. The first bytes refer to schema 7'),
     })
     const { out } = await run(`${all} -n 1 -g readers --json --decode --schema-registry ${schemaRegistry}`)
     expect(out).toContain(`"key":"42","value":${value},`)

@@ -8,7 +8,7 @@ export function addUser(ottla: Command): void {
     .description('List them.')
     .action(async options => (await import('./user.ts')).list(options))
   client(user.command('add <name:secret>'))
-    .description('Add a user, or change the secret. With OTTLA_PASSWORD, the name is enough, and nobody else sees the secret.')
+    .description("Add a user, or change a user's password. Pass the password in OTTLA_PASSWORD to keep it out of the process list.")
     .action(async (name, options) => (await import('./user.ts')).add(name, options))
   client(user.command('remove <name>'))
     .description('Remove a user.')
@@ -26,7 +26,7 @@ export function addAcl(ottla: Command): void {
   const rule = (command: Command) =>
     resource(command)
       .option('--allow <operation,…>', 'allow these operations, such as read,write')
-      .option('--deny <operation,…>', 'forbid them, whatever else is allowed')
+      .option('--deny <operation,…>', 'deny these operations, even if another ACL allows them')
       .option('--host <address>', 'only from this address')
   resource(acl.command('list [user]'))
     .description('List ACLs: all, those of a user, or those that apply to a resource.')
@@ -44,8 +44,8 @@ export function addQuota(ottla: Command): void {
   const quota = ottla.command('quota').description('Limit how much each client may use.')
   const clients = (command: Command) =>
     connecting(command)
-      .option('--user <name>', 'for a user; * for each one without a quota of its own')
-      .option('--client-id <id>', 'for a client id, or for a client id of the user; * as above')
+      .option('--user <name>', 'for a user; * is the default for users without their own quota')
+      .option('--client-id <id>', 'for a client id, or for a client id of --user; * is the default for all client ids')
       .option('--ip <address>', 'for an address; * as above')
   client(quota.command('list'))
     .description('List all quotas.')

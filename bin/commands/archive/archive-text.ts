@@ -42,8 +42,8 @@ export function resultText(result: VerifyResult | RepairResult): string {
   const repaired = result.repaired.length === 0 ? '' : `Repaired:${faultsText(result.repaired)}\n`
   if (result.faults.length === 0) return repaired + found
   const cause = result.lacksCluster
-    ? "The rest can be repaired only from the brokers' disks, but no running cluster responded."
-    : 'The rest cannot be repaired: no broker has the same bytes on disk.'
+    ? "The remaining damage can be repaired only from the brokers' disks, but no running cluster responded."
+    : 'The remaining damage cannot be repaired: no broker has the same bytes on disk.'
   return `${repaired}${found}\n${cause} \`ottla restore --skip-damaged\` restores everything that is intact.\n`
 }
 

@@ -52,7 +52,7 @@ export async function removeTopic(address: string, topic: string, flags: Archive
     `Removed the records of ${which}: deleted ${counted(removal.deletedCount, 'object')}, and rewrote ${removal.rewrittenCount} without them.\n`,
   )
   if (removal.isStillNoted)
-    await print('No cluster has confirmed the removal. If one is writing to this archive, run this command again in a minute.\n')
+    await print('No cluster has confirmed the removal. If a cluster is writing to this archive, run this command again in a minute.\n')
 }
 
 export async function handOver(address: string, flags: ArchiveFlags & { readonly to: string }): Promise<void> {
@@ -64,7 +64,7 @@ export async function handOver(address: string, flags: ArchiveFlags & { readonly
     return archive.writerEpoch.clusterId
   })
   if (flags.json) return printJson({ from, to, executed: flags.execute === true })
-  const others = `Cluster ${from} can then no longer write to it. Its restore points, and records that it keeps only there, are deleted after archive.retention.ms.\n`
+  const others = `Cluster ${from} can then no longer write to the archive. That cluster's restore points, and records that it keeps only there, are deleted after archive.retention.ms.\n`
   const itself =
     'If another copy of this cluster has written here, stop it first. Its newer records are deleted after archive.retention.ms.\n'
   const effect = to === from ? itself : others

@@ -17,7 +17,7 @@ export function addArchive(ottla: Command): void {
     .action(async (address, options) => (await import('./archive.ts')).verify(address, options))
   command('remove-topic <archive> <topic>')
     .description(
-      "Permanently remove a topic's records from all restore points, and stop archiving it. Without --execute, this is a dry run.",
+      "Permanently remove a topic's records from all restore points, and stop archiving the topic. Without --execute, this is a dry run.",
     )
     .option('--execute', 'do it')
     .action(async (address, topic, options) => (await import('./archive.ts')).removeTopic(address, topic, options))

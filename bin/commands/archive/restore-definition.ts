@@ -33,7 +33,10 @@ export function addRestore(ottla: Command): void {
     .option('--accept-inconsistent', 'restore the newest transactions and group offsets even if the end of some partition is missing')
     .option('--skip-damaged', 'restore everything that is intact in a damaged archive, and list the missing offsets')
     .option('--archive-key-file <file>', 'file with the key of an encrypted archive')
-    .option('--cluster-secret-file <file>', 'file with the secret of the archived cluster; needed for its users if the archive has no key')
+    .option(
+      '--cluster-secret-file <file>',
+      'file with the secret of the archived cluster; needed to restore its users if the archive has no key',
+    )
     .option('--execute', 'do it')
   client(restore)
     .addHelpText('after', EXAMPLES)

@@ -48,7 +48,9 @@ function damageOf({ damagedPartitions }: RestoreReport): string[] {
     firstOffset === lastOffset ? `${firstOffset}` : `${firstOffset} to ${lastOffset}`
   const lines = damagedPartitions.flatMap(({ topic, partition, missing, aborted }) => [
     `  ${topic}-${partition}: ${missing.map(rangeOf).join(', ')}`,
-    ...aborted.map(each => `    aborted, because its end may be lost: the transaction of producer ${each.producerId} at ${rangeOf(each)}`),
+    ...aborted.map(
+      each => `    aborted, because its last records may be lost: the transaction of producer ${each.producerId} at ${rangeOf(each)}`,
+    ),
   ])
   const causes = new Set(damagedPartitions.flatMap(({ missing }) => missing.map(({ cause }) => `  ${cause}`)))
   return ['Missing offsets:', ...lines, 'Causes:', ...causes]
@@ -97,7 +99,7 @@ function warningsOf(report: RestoreReport, { skipDamaged }: RestoreOptions): str
       '--skip-damaged restores the later records with the metadata of another restore point.',
     behind.length > 0 && `These partitions end earlier: ${some(behind)}.`,
     consistentTimeMs === null &&
-      'This restore point is not consistent. Transactions may lack records, and groups may be ahead of what they wrote.',
+      "This restore point is not consistent. Transactions may lack records, and a group's offsets may cover input whose output is missing.",
     consistentTimeMs !== null &&
       consistentTimeMs !== timeMs &&
       `Groups and transactions are those of ${timeText(consistentTimeMs)}, the last consistent restore point. Later transactions are aborted; ` +

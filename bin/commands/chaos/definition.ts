@@ -46,7 +46,7 @@ export function addChaos(ottla: Command): void {
     .option('--json', 'print the report as JSON')
     .optionsGroup(OF_PROGRAMS)
     .option('--in <topic>', 'topic that the program reads, to which Ottla writes the input; repeatable', collect)
-    .option('--out <topic>', 'topic of its results, or of its dead letters; repeatable', collect)
+    .option('--out <topic>', 'topic to which the program writes results or dead letters; repeatable', collect)
     .option('--sample <file>', 'the input, as JSON lines, each sent with new ids (default: {"id": N})')
     .option('--id <field>', 'field that gets the id, such as order.id, key or headers.event-id; repeatable (default: id)', collect)
     .option('--entity <field>', 'sample lines with the same value in this field are the events of one entity; repeatable', collect)
@@ -59,14 +59,14 @@ export function addChaos(ottla: Command): void {
       '--postgres [port]',
       'give the program a throw-away Postgres with injected faults, and compare its tables (default: any free port)',
     )
-    .option('--sql <path>', 'create its tables from this file, or folder of migrations; repeatable', collect)
+    .option('--sql <path>', "create the program's tables from this file, or folder of migrations; repeatable", collect)
     .option('--migrate <command>', "command that creates the program's tables, once per run")
-    .option('--postgres-env <name[=value]>', 'also put the address of the database into this variable; repeatable', collect)
+    .option('--postgres-env <name[=value]>', 'also put the address of the database into this environment variable; repeatable', collect)
     .option('--disposable-server <url>', 'create the databases on this Postgres, in place of starting one')
     .option(
       '--http <name[=url|file]>',
-      'set this variable to the address of an HTTP service with injected faults; ' +
-        'it returns 200, forwards to this mock, or serves this file; repeatable',
+      'give the program an HTTP service with injected faults, with its address in the variable NAME. ' +
+        'The service returns 200, forwards to a mock, or serves a file; repeatable',
       collect,
     )
     .option(
@@ -76,7 +76,7 @@ export function addChaos(ottla: Command): void {
     )
     .option(
       '--proxy <name=address>',
-      'set this variable to the address of a proxy with injected faults; the program writes through it to your test server, such as redis://localhost:6399; repeatable',
+      "put a proxy with injected faults in front of your test server, such as redis://localhost:6399. The program gets the proxy's address in the variable NAME; repeatable",
       collect,
     )
     .option('--feed <command>', 'command that gives the program one input, instead of --in')
@@ -91,10 +91,10 @@ export function addChaos(ottla: Command): void {
     .option('--only <name,…>', 'run only these experiments, after the run without faults', collect)
     .option('--repeat <n>', 'run each experiment this many times (default: 1)')
     .option('--jobs <n>', 'number of experiments that run at the same time (default: 1)')
-    .option('--stuck-after <seconds>', 'time without progress after which the program is stuck (default: 60)')
+    .option('--stuck-after <seconds>', 'time without progress after which the program counts as stuck (default: 60)')
     .option('--copies <n>', 'number of processes of the program (default: 1)')
     .option('--port <n>', 'port of the first broker, for a program with a fixed address (default: any free port)')
-    .option('--env <name>', 'also put the addresses of the brokers into this variable; repeatable', collect)
+    .option('--env <name>', 'also put the addresses of the brokers into this environment variable; repeatable', collect)
     .option('--junit <file>', "write the results in JUnit's XML to this file")
     .optionsGroup(OF_CLUSTERS)
     .option('-n, --nodes <n>', 'number of nodes', '3')

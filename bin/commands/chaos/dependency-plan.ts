@@ -52,7 +52,9 @@ export async function postgresPlanOf({
   if (port !== undefined)
     await refuseServed(port).catch(({ code }: NodeJS.ErrnoException) => {
       const advice =
-        code === 'EACCES' ? 'Choose port 1024 or higher' : 'The program would write to the server that listens there, so stop that first'
+        code === 'EACCES'
+          ? 'Choose port 1024 or higher'
+          : 'The program would write to the server that listens there, so stop that server first'
       throw new UsageError(`--postgres: port ${port} cannot be used (${code}). ${advice}`)
     })
   return { server: disposableServer === undefined ? binaries() : loginOf(disposableServer), files, port, variables }

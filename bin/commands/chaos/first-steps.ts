@@ -22,6 +22,6 @@ export function discoveryLines(found: Discovery, { command, options, settings }:
   const hasResult = found.out.length > 0 || settings.hasCheck || settings.dependencies!.length > 0
   const next = `Run: ${commandAgain(command, { in: found.in, out: hasResult ? found.out : ['TOPIC'], ...options }, undefined)}`
   const advice =
-    'It may need real input from --sample FILE. For results outside Kafka, use --postgres, --http or --check in place of --out.'
+    'The program may need real input from --sample FILE. For results outside Kafka, use --postgres, --http or --check in place of --out.'
   return hasResult ? [head, next] : [head, ...explanationOf(found), advice, next]
 }

@@ -249,7 +249,9 @@ function sampleOf({ sample, entity, id = entity ? [] : ['id'], in: topics }: Pro
   const all = fromFile('--sample', sample, text => parseSample(text, id, { rules, entityFields: entity, topics: topicsOf('--in', topics) }))
   const lines = all.flatMap(linesOf)
   for (const field of new Set(lines.flatMap(({ unfitIds }) => unfitIds)))
-    warn(`ottla: the schema leaves no room for nine digits in ${field}, so the ids there violate it. Choose another field with --id`)
+    warn(
+      `ottla: the schema leaves no room for nine digits in ${field}, so the ids there violate the schema. Choose another field with --id`,
+    )
   if (lines.length <= MOST_LINES) return all
   // A cut could leave an entity without its end, or a topic without events.
   if (entity) throw new UsageError(`--sample ${sample} has ${lines.length} records. With --entity, keep at most ${MOST_LINES}`)

@@ -25,7 +25,7 @@ import { fromFile } from './given-file.ts'
 export function sqlFilesOf(paths: readonly string[], warn: (text: string) => void): SqlFile[] {
   const files = paths.flatMap(path => withLateDefaults(isFolder(path) ? filesIn(path, warn) : [fileAt(path)]))
   if (paths.length > 0 && files.every(({ statements }) => statements.length === 0))
-    throw new UsageError('--sql: the files are empty, or only create databases. Leave it out if the program creates its tables')
+    throw new UsageError('--sql: the files are empty, or only create databases. Leave --sql out if the program creates its tables')
   const databases = refusing('--sql', () => databasesIn(files))
   if (databases.length > 1) warn(`--sql: a run has one database, which gets the tables of ${visible(some(databases))}`)
   return files
@@ -37,7 +37,8 @@ function filesIn(folder: string, warn: (text: string) => void): SqlFile[] {
   const read = (path: string) => fromFile('--sql', join(folder, path), text => text)
   const { files, skipped, doubtful = [] } = refusing(`--sql ${folder}:`, () => migrationsIn({ paths: pathsUnder(folder), classes, read }))
   if (files.length === 0) throw new UsageError(`--sql ${folder}: the folder has no migration that ends in .sql. Use --migrate COMMAND`)
-  if (skipped.length > 0) warn(visible(`--sql ${folder}: not run, because they are not among its SQL migrations: ${some(skipped)}`))
+  if (skipped.length > 0)
+    warn(visible(`--sql ${folder}: these files are not run, because they are not among the folder's SQL migrations: ${some(skipped)}`))
   if (doubtful.length > 0) warn(visible(`--sql ${folder}: these files run, although your tool may ignore them: ${some(doubtful)}`))
   const early = files.find(({ path, tool }, i) => tool === UNKNOWN && /^\d[^/]*$/.test(path) && path > (files[i + 1]?.path ?? path))
   if (early !== undefined) {
@@ -51,7 +52,7 @@ function filesIn(folder: string, warn: (text: string) => void): SqlFile[] {
   const unclear = parsed.find((file, i) => files[i]!.tool === UNKNOWN && changesSchema(file) && !changesSchema(parsed[i + 1] ?? file))
   if (unclear !== undefined)
     warn(
-      `--sql ${visible(unclear.path)}: its search_path applies only within the file, as with psql. If your tool keeps it, use --migrate COMMAND`,
+      `--sql ${visible(unclear.path)}: its search_path applies only within the file, as with psql. If later files need that search_path, use --migrate COMMAND`,
     )
   return parsed
 }

@@ -44,7 +44,7 @@ export async function reset(groupId: string, options: ResetOptions): Promise<voi
     const { memberCount = 0, moves, obstacles } = plan
     if (options.execute && memberCount > 0) {
       throw new Error(
-        `${groupId} has ${counted(memberCount, 'member')}, and offsets can be moved only while it has none.\nStop them first. To list them: ottla group describe ${groupId}`,
+        `${groupId} has ${counted(memberCount, 'member')}, and offsets can be moved only while it has none.\nStop the members first. To list them: ottla group describe ${groupId}`,
       )
     }
     if (obstacles[0] !== undefined) throw new Error(obstacleText(groupId, obstacles[0]))

@@ -5,9 +5,13 @@ import { allowHost } from './allowed-hosts.ts'
 
 export function addConsole(ottla: Command): void {
   client(ottla.command('console'))
-    .description('Show any Kafka cluster in a browser: what is wrong, why, and how to repair it. `ottla start` serves the same.')
+    .description('Show any Kafka cluster in a browser: what is wrong, why, and how to repair it. `ottla start` also serves this console.')
     .option('-p, --port <n>', 'port for HTTP; 0 takes any free one', '8080')
-    .option('--host <address>', 'address to listen on; other machines need a cluster with users, --tls-cert and --tls-key', '127.0.0.1')
+    .option(
+      '--host <address>',
+      'address to listen on; access from other machines needs a cluster with users, --tls-cert and --tls-key',
+      '127.0.0.1',
+    )
     .option('--tls-cert <file>', 'serve the console over TLS, with the certificate in this PEM file')
     .option('--tls-key <file>', 'PEM file with the key of that certificate')
     .option('--schema-registry <url>', 'decode records with the schemas of this registry (default: those in the topic _schemas)')

@@ -46,7 +46,7 @@ const RESERVED_PORT = 8080
  */
 export function givenAddress({ console: text, readOnly }: ConsoleOption): ConsoleAddress | undefined {
   if (text === 'off' && readOnly)
-    throw new UsageError('--read-only affects only the console, not clients: remove it when using --console off')
+    throw new UsageError('--read-only affects only the console, not clients: remove --read-only when using --console off')
   if (text === undefined || text === 'off') return undefined
   const address = parseServiceAddress(text)
   if (address === undefined || address.host === '') throw new UsageError(`--console is '${text}': expected a port, HOST:PORT, or off`)

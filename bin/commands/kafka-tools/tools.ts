@@ -61,7 +61,9 @@ export function kafkaTool(command: string | undefined): ((args: readonly string[
 
 function refuse(name: string): number {
   const advice = Object.hasOwn(INSTEAD, name) ? `Use ${INSTEAD[name]}` : `It has these: ${TOOL_NAMES.join(', ')}`
-  warn(`ottla: ${name} is not among Ottla's tools. ${advice}.\nKafka's own tools work with Ottla's brokers, unless they read their files.`)
+  warn(
+    `ottla: ${name} is not among Ottla's tools. ${advice}.\nKafka's own tools work with Ottla's brokers, unless the tool reads a broker's files.`,
+  )
   return USAGE
 }
 

@@ -39,7 +39,7 @@ export async function drain(text: string, options: DrainOptions): Promise<void> 
     const left = await stillOn(admin, id)
     if (json) await printJson({ event: 'drain', id, replicas: left.length })
     else if (left.length > 0)
-      await print(`\n${counted(left.length, 'partition')} still moving off broker ${id}. The same command waits for them.\n`)
+      await print(`\n${counted(left.length, 'partition')} still moving off broker ${id}. To wait for them, run the same command again.\n`)
     else await print(`\nBroker ${id} has no partitions left. Stop it, then run: ottla node remove ${id}\n`)
   })
 }

@@ -12,9 +12,7 @@ export function addQuorum(ottla: Command): void {
     .option('--execute', 'do it')
     .action(async (id, options) => (await import('./quorum-voters.ts')).change('add', id, options))
   client(quorum.command('remove <id>'))
-    .description(
-      'Remove a node, or a disk that is gone, from the voters while the cluster stays in service. Without --execute, this is a dry run.',
-    )
+    .description('Remove a voter, even one whose disk is lost, while the cluster stays in service. Without --execute, this is a dry run.')
     .option('--execute', 'do it')
     .action(async (id, options) => (await import('./quorum-voters.ts')).change('remove', id, options))
   quorum

@@ -32,7 +32,8 @@ export async function recover(options: RecoverOptions): Promise<void> {
 }
 
 const NO_RETENTION =
-  'An old retention setting could delete records, so every topic gets retention.ms=-1 and retention.bytes=-1. Set them again afterwards.'
+  'An old retention setting could delete records, so every topic gets retention.ms=-1 and retention.bytes=-1. ' +
+  'Restore your retention settings afterwards.'
 
 const NOT_DONE =
   'If a majority of the voters can still be started with their data, do that instead: it loses nothing.\nNothing was changed. To do it, add --execute.'

@@ -86,7 +86,7 @@ function refuseBeyond(offset: number, ends: readonly (TopicPartition & { readonl
   const short = ends.find(end => offset > end.offset)
   if (short === undefined) return
   throw new Error(
-    `OFFSET_OUT_OF_RANGE: partition ${short.partition} of ${short.topic} ends at ${short.offset}, before ${offset}. Choose others with -p.`,
+    `OFFSET_OUT_OF_RANGE: partition ${short.partition} of ${short.topic} ends at ${short.offset}, before ${offset}. Choose other partitions with -p.`,
   )
 }
 

@@ -74,12 +74,15 @@ function aboutUnknown(name: string): string {
 function refuseHidden(line: string, originals: Record<string, unknown>): void {
   const name = ['key', 'value', 'headers'].find(each => originals[each] === undefined && hasHiddenField(memberText(line, each)))
   if (name !== undefined)
-    throw new Error(`"${name}" was exported with hidden fields. Export without them, or remove "offset" to send "${HIDDEN}" in their place`)
+    throw new Error(
+      `"${name}" was exported with hidden fields. Export again without hiding fields, or remove "offset" to send "${HIDDEN}" in their place`,
+    )
 }
 
 function originalBytes(name: string, json: string, original: unknown): Buffer | null {
   const advice = `remove "original" to send "${name}" as it is written, without a schema`
-  if (original === HIDDEN) throw new Error(`"${name}" is decoded, and was exported with hidden fields. Export without them, or ${advice}`)
+  if (original === HIDDEN)
+    throw new Error(`"${name}" is decoded, and was exported with hidden fields. Export again without hiding fields, or ${advice}`)
   if ((original as { check?: unknown } | null)?.check !== checkOf(json))
     throw new Error(`"${name}" was changed after the export, and "original" has its old bytes. Undo the change, or ${advice}`)
   return fromJsonBytes(`original.${name}`, original)

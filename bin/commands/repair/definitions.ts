@@ -23,11 +23,11 @@ export function addRedrive(ottla: Command): void {
     .option('--max <n>', 'at most this many records')
     .option('--overwrite', 'also send records that replace a newer value, or bring back a deleted key, in a compacted topic')
     .option('--rate <n>', 'records per second (default: no limit)')
-    .option('--execute', 'do it; after an interruption, the same command continues')
+    .option('--execute', 'do it; after an interruption, run the command again to resume')
     .addHelpText(
       'after',
       `
-It knows the dead letters of consumer.run, of share groups, and of Kafka Connect, Kafka Streams and Spring. They stay in their topic, and the
+This command recognises the dead letters of consumer.run, of share groups, and of Kafka Connect, Kafka Streams and Spring. They stay in their topic, and the
 group ottla-redrive.TOPIC remembers which were sent. Records are sent in transactions: after a kill, a consumer without read_committed may
 see up to 500 of them twice.`,
     )

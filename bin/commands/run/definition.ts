@@ -13,7 +13,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   '--node-id': 'id of the first node (default: 1)',
   '--control': 'address of the control API (default: any free port)',
   '--schema-registry': "also serve clients of Confluent's Schema Registry; 0 takes any free port",
-  '--console': 'serve the console for browsers there (default: off)',
+  '--console': 'serve the console for browsers at this address (default: off)',
   '--from': 'begin with the topics, records and groups of a snapshot, which GET /snapshot returns',
   '--topic': 'create this topic at the start, and again after POST /reset; repeatable',
   '--tls': 'serve clients over TLS; OTTLA_TEST_CA_FILE names the certificate that they have to trust',
@@ -30,7 +30,7 @@ export function addRun(ottla: Command): void {
     .description('Run a command, such as your tests, with a cluster in memory that ends when the command does.')
     .usage('[options] -- <command...>')
     .argument('[command...]')
-    .option('--env <name>', 'also put the addresses of the brokers into this variable; repeatable', collect, [])
+    .option('--env <name>', 'also put the addresses of the brokers into this environment variable; repeatable', collect, [])
     .option('--share', "Ottla's fixtures inside the command use this cluster, and remove only the topics that they have created")
     .addHelpText(
       'after',

@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander'
 export function addSetAside(ottla: Command): void {
   const setAside = ottla
     .command('set-aside')
-    .description('Show, read and delete what a node on this machine has set aside after damage. The node may be running.')
+    .description('Show, read and delete the records that a node on this machine has set aside after damage. The node may be running.')
   const command = (name: string) =>
     setAside
       .command(name)

@@ -11,7 +11,7 @@ export function startOptions(command: Command): Command {
     .option('--memory', 'keep all data in memory; it is lost when the broker stops')
     .option(
       '--max-disk <size>',
-      "size limit of each node's data directory, such as 20GB or 80%; the oldest read records are deleted to stay within it",
+      "size limit of each node's data directory, such as 20GB or 80%; the oldest consumed records are deleted to stay within it",
     )
     .option(
       '--when-full <choice>',
@@ -35,7 +35,7 @@ export function startOptions(command: Command): Command {
     )
     .option(
       '--user <name:secret>',
-      'a user who can log in; clients without a user are then refused; repeatable. OTTLA_USERS does the same without showing the secret to others',
+      'a user who can log in; clients without a user are then refused; repeatable. Use OTTLA_USERS instead to keep passwords out of the process list',
       collect,
       [],
     )
@@ -62,7 +62,10 @@ export function startOptions(command: Command): Command {
       "for tests: keep all data in memory, and serve an HTTP API that causes faults and shows the clients' requests",
     )
     .option('--schema-registry <[host:]port>', "also serve clients of Confluent's Schema Registry; 8081 is their default port")
-    .option('--console <[host:]port>', 'serve the console for browsers there, or `off` (default: a free port of this machine near 8090)')
+    .option(
+      '--console <[host:]port>',
+      'serve the console for browsers at this address, or `off` (default: a free port of this machine near 8090)',
+    )
     .option('--read-only', 'the console refuses all changes; clients can still write')
     .addOption(allowHost('--http, --control, --schema-registry and --console'))
     .option('--from <file>', 'with --control: begin with the topics, records and groups of a snapshot, which GET /snapshot returns')

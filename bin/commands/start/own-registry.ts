@@ -15,7 +15,9 @@ export function checkRegistryOption({ schemaRegistry }: StartOptions): void {
 export async function startOwnRegistry(options: StartOptions, brokers: OwnBrokers): Promise<RunningSchemaRegistry | undefined> {
   if (options.schemaRegistry === undefined) return undefined
   if (brokers.bootstrapServers === '')
-    throw new UsageError('--schema-registry needs a broker, and this node is a controller: leave it out, or start `ottla schema-registry`')
+    throw new UsageError(
+      '--schema-registry needs a broker, and this node is a controller: leave the option out, or start `ottla schema-registry`',
+    )
   const address = { ...addressOf('--schema-registry', options.schemaRegistry), allowedHosts: allowedHostsIn(brokers.config) }
   try {
     return await serveRegistry(address, await ownConnection(brokers), options)

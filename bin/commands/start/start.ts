@@ -70,7 +70,7 @@ export async function start(typed: StartOptions, forked: readonly ChildProcess[]
     async ready(node) {
       const own = await clusterOfNode(node, config)
       if (own === undefined && consoleAddress !== undefined)
-        throw new UsageError('--console needs a broker, and this node is a controller: leave it out, or start `ottla console`')
+        throw new UsageError('--console needs a broker, and this node is a controller: leave the option out, or start `ottla console`')
       refuseExposed(consoleAddress, own?.securityProtocol ?? '')
       const isMember = node.internalListener !== null
       const created = createTopicsOf(given, node, isMember)

@@ -48,18 +48,20 @@ interface Explained {
 const ADVICE: Readonly<Record<string, string>> = {
   TOPIC_ALREADY_EXISTS: 'Choose another name, add --if-not-exists, or see the existing topic: ottla topic describe NAME',
   UNKNOWN_TOPIC_OR_PARTITION: 'To list the topics: ottla topic list. To create it: ottla topic create NAME',
-  INVALID_PARTITIONS: 'To see the current number: ottla topic describe NAME. It can only be raised.',
+  INVALID_PARTITIONS: 'To see the partition count: ottla topic describe NAME. It can only be raised.',
   INVALID_REPLICATION_FACTOR: 'There cannot be more replicas than brokers. Leave the factor out to use the default.',
-  MESSAGE_TOO_LARGE: 'Raise the limit of the topic: ottla config set --topic NAME max.message.bytes=BYTES, and --max-request-bytes here.',
-  RECORD_TOO_LARGE: 'Raise the limit of the topic: ottla config set --topic NAME max.message.bytes=BYTES, and --max-request-bytes here.',
+  MESSAGE_TOO_LARGE:
+    'Raise the limit of the topic: ottla config set --topic NAME max.message.bytes=BYTES, and raise --max-request-bytes of this command.',
+  RECORD_TOO_LARGE:
+    'Raise the limit of the topic: ottla config set --topic NAME max.message.bytes=BYTES, and raise --max-request-bytes of this command.',
   INVALID_REPLICA_ASSIGNMENT: 'To list the brokers: ottla cluster status. Each can have at most one replica of a partition.',
-  REASSIGNMENT_IN_PROGRESS: 'Its partitions are being moved. To see the progress: ottla partition reassign --verify',
+  REASSIGNMENT_IN_PROGRESS: "The topic's partitions are being moved. To see the progress: ottla partition reassign --verify",
   BROKER_ID_NOT_REGISTERED: 'To list the brokers: ottla cluster status',
   OFFSET_OUT_OF_RANGE: 'To see the offsets: ottla topic describe NAME. To start at the oldest record: --from-beginning',
   NOT_ENOUGH_REPLICAS: 'Too few replicas are in sync for acks=all. Start the missing brokers, or lower min.insync.replicas.',
   GROUP_ID_NOT_FOUND: 'To list the groups: ottla group list. A group is created by its first consumer: ottla consume TOPIC -g GROUP',
-  NON_EMPTY_GROUP: 'Stop its members first. To list them: ottla group describe GROUP',
-  GROUP_SUBSCRIBED_TO_TOPIC: 'Its members read that topic: stop them first. To list them: ottla group describe GROUP',
+  NON_EMPTY_GROUP: "Stop the group's members first. To list them: ottla group describe GROUP",
+  GROUP_SUBSCRIBED_TO_TOPIC: "The group's members read that topic: stop them first. To list them: ottla group describe GROUP",
   UNKNOWN_MEMBER_ID: 'The group has members: stop them first. To list them: ottla group describe GROUP',
   INCONSISTENT_GROUP_PROTOCOL:
     'The members of that group use another assignor, or are not consumers. Choose another group, or list the members: ottla group describe GROUP',

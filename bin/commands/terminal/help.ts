@@ -32,7 +32,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Readonly<Record<string, str
     console: 'show any Kafka cluster in a browser',
     why: 'say why a group is stalled',
     redrive: 'send dead letters back',
-    'set-aside': 'show what a node has set aside after damage',
+    'set-aside': 'show records that were set aside after damage',
   },
   'Operate:': {
     config: 'show and change settings',

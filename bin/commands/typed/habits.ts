@@ -66,7 +66,7 @@ const FOREIGN: Readonly<Record<string, Readonly<Record<string, Foreign>>>> = {
     '--property': options(PROPERTY_OPTIONS),
     '--formatter-property': options(PROPERTY_OPTIONS),
     '--consumer.config': option('--command-config'),
-    '--consumer-property': refused('Client settings are options here. To see them, add --help'),
+    '--consumer-property': refused('Client settings are options of this command. To see them, add --help'),
   },
   produce: {
     '--topic': argument,
@@ -80,7 +80,7 @@ const FOREIGN: Readonly<Record<string, Readonly<Record<string, Foreign>>>> = {
     '--property': options(PROPERTY_OPTIONS),
     '--reader-property': options(PROPERTY_OPTIONS),
     '--producer.config': option('--command-config'),
-    '--producer-property': refused('Client settings are options here. To see them, add --help'),
+    '--producer-property': refused('Client settings are options of this command. To see them, add --help'),
   },
   topic: { ...SUBCOMMANDS, '--topic': argument, '--config': option('-X') },
   group: { '--all-groups': subcommand('lag'), ...SUBCOMMANDS, '--group': argument, '--dry-run': nothing },

@@ -7,7 +7,7 @@ export const collect = (value: string, previous: readonly string[] = []) => [...
 /** Adds the options of all commands that talk to a broker. */
 export function client(command: Command): Command {
   return connecting(command).addOption(
-    new Option('--user <name:secret>', 'log in as this user; OTTLA_USER does the same without showing the secret to others').env(
+    new Option('--user <name:secret>', 'log in as this user; use OTTLA_USER instead to keep the password out of the process list').env(
       'OTTLA_USER',
     ),
   )

@@ -52,7 +52,10 @@ export async function findTopic({ store }: OpenedArchive, name: string): Promise
     newest = { topicId: topic?.topicId, isTiered: topic !== undefined && (wasTiered || tieredTopicsOf(image).includes(topic)) }
   }
   if (newest.isTiered)
-    throw new EnvError('EINVAL', `${name} has remote.storage.enable, so its cluster reads old records from here. Delete the topic first.`)
+    throw new EnvError(
+      'EINVAL',
+      `${name} has remote.storage.enable, so its cluster reads old records from this archive. Delete the topic first.`,
+    )
   return { topicIds: [...topicIds], exists: newest.topicId !== undefined }
 }
 

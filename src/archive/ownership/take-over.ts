@@ -72,7 +72,7 @@ async function whyRefused(stores: ArchiveStores, candidate: Candidate, writerEpo
     if (broker.nodeId === nodeId || image.offset > broker.brokerEpoch) await memory.change({ refusal: { epoch, writerId } })
     return otherCopy
   }
-  const olderData = `${otherCopy}. The archive has newer data than this cluster; \`ottla restore\` recovers it`
+  const olderData = `${otherCopy}. The archive has newer data than this cluster; \`ottla restore\` recovers that data`
   // A copy may have given the same broker epoch to another process.
   const hasStopped = brokers.get(broker.nodeId)?.stoppedBrokerEpoch === broker.brokerEpoch
   if (hasStopped && !(o.isKnown && isForgotten(writerEpoch, brokers))) return undefined

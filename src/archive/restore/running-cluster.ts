@@ -84,7 +84,7 @@ async function refuseExisting(admin: Admin, topics: readonly PlannedTopic[]): Pr
   const there = new Set((await admin.listTopics()).map(({ name }) => name))
   const taken = topics.find(({ name }) => there.has(name))
   if (taken === undefined) return
-  const advice = 'Choose another prefix or other topics. If an interrupted restore left the topic behind, delete it'
+  const advice = 'Choose another prefix or other topics. If an interrupted restore left the topic behind, delete the topic'
   throw new errors.KafkaError(
     errors.TOPIC_ALREADY_EXISTS,
     `topic '${taken.name}' already exists, and a restore never overwrites a topic. ${advice}`,
@@ -142,7 +142,7 @@ async function deleteUnfinished(admin: Admin, copies: readonly Copy[]): Promise<
     const kept = new Set(copies.filter(({ sender }, i) => sender.hasForeignRecords(ends[i]!.offset)).map(({ topic }) => topic))
     if (kept.size < names.length) await admin.deleteTopics(names.filter(name => !kept.has(name)))
     if (kept.size === 0) return undefined
-    const advice = 'Stop that client and delete them, or choose another prefix.'
+    const advice = 'Stop that client and delete these topics, or choose another prefix.'
     return `These topics are incomplete, but were kept because another client wrote to them: ${[...kept].join(', ')}. ${advice}`
   } catch (error) {
     return `These topics are incomplete, and could not be deleted (${(error as Error).message}): ${names.join(', ')}`

@@ -112,7 +112,7 @@ async function whyNoRestorePoint(
 ): Promise<EnvError> {
   if (lost.length > 0) {
     const { cause } = lost[0]!
-    const advice = skipsDamaged !== true && cause.includes(METADATA) ? `. If the archive has other metadata, ${SKIP_ADVICE}` : ''
+    const advice = skipsDamaged !== true && cause.includes(METADATA) ? `. If another restore point has intact metadata, ${SKIP_ADVICE}` : ''
     return new EnvError('ECORRUPT', `${store.address} has no restore point that can be read: ${cause}${advice}`)
   }
   if (nextMs === undefined) {

@@ -119,7 +119,7 @@ export function unreadableText(
   { startOffset, endOffset }: { readonly startOffset: number; readonly endOffset: number },
   cause: string,
 ): string {
-  const giveUp = `Only if they are lost for good: ottla topic delete-records ${topic}:${partition} --before ${endOffset}`
+  const giveUp = `Only if these records are permanently lost: ottla topic delete-records ${topic}:${partition} --before ${endOffset}`
   return `offsets ${startOffset} to ${endOffset - 1} of ${topic}-${partition} cannot be read: ${cause}. ${giveUp}`
 }
 

@@ -61,7 +61,7 @@ export const producerSettings = optionsOf(PRODUCER_SETTINGS, {
     retry: 'Requests are retried until deliveryTimeoutMs expires.',
     retries: 'Requests are retried until deliveryTimeoutMs expires.',
     autocreateTopics: 'Use allowAutoTopicCreation.',
-    metadataMaxAge: 'Metadata is kept up to date without it.',
+    metadataMaxAge: 'The client refreshes its metadata automatically.',
   },
 })
 

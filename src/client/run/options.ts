@@ -88,8 +88,8 @@ const eachOrBatch = optionsOf(
   {
     expected,
     instead: {
-      eachMessage: 'Use each, whose argument is the record.',
-      eachBatch: 'Use batch, whose argument is a list of records.',
+      eachMessage: 'Use the option `each`, whose argument is the record.',
+      eachBatch: 'Use the option `batch`, whose argument is a list of records.',
       partitionsConsumedConcurrently: 'Use concurrency.',
       autoCommit: 'It is a setting of kafka.consumer().',
     },

@@ -38,13 +38,13 @@ export async function checkPort(
   if (!isExplicit)
     throw new EnvError(
       'EADDRINUSE',
-      `${name} cannot be used: clients of localhost may reach the server at ${other}. Stop it, or choose another port`,
+      `${name} cannot be used: clients of localhost may reach the server at ${other}. Stop that server, or choose another port`,
     )
   const log = logger ?? realLogger()
   log.log('warn', 'found another server on the same port', {
     address: other,
-    effect: 'clients of localhost may reach it',
-    advice: 'stop it, or choose another port',
+    effect: 'clients of localhost may reach that server instead',
+    advice: 'stop that server, or choose another port',
   })
 }
 

@@ -167,7 +167,7 @@ function whyNotTiering(
     if (!wasOn || topicValue(config, layers, 'remote.log.delete.on.disable')) return undefined
     return (
       'Turning remote.storage.enable off deletes the records that are no longer on the disk. To allow that, set ' +
-      'remote.log.delete.on.disable=true too. To keep them, leave it on and set remote.log.copy.disable=true.'
+      'remote.log.delete.on.disable=true too. To keep them, leave remote.storage.enable on and set remote.log.copy.disable=true.'
     )
   }
   const without = [...image.brokers.values()].find(({ features }) => !features.some(({ name }) => name === TIERING_FEATURE.name))

@@ -30,7 +30,7 @@ export class TooLongFrame extends ProtocolError {
   get loginAdvice(): string | undefined {
     if (this.#frameBytes < 0 || this.#frameBytes > LONGEST_LOGIN_BYTES) return undefined
     const enough = 2 ** Math.ceil(Math.log2(this.#frameBytes))
-    return `if the client logs in with a token, ask its issuer for one with fewer groups or roles, or set sasl.server.max.receive.size=${enough}`
+    return `if the client logs in with a token, ask its issuer for a token with fewer groups or roles, or set sasl.server.max.receive.size=${enough}`
   }
 }
 

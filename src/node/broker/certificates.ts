@@ -91,7 +91,7 @@ export class NodeCertificates implements Certificates {
     if (lost.length > 0)
       this.#env.logger.log('warn', 'cannot read secret settings', {
         settings: lost,
-        cause: 'they were set when this broker had another data directory',
+        cause: "these settings were encrypted with the key of this broker's previous data directory",
         advice: 'set them again',
       })
     return settings

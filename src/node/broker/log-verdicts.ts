@@ -40,7 +40,7 @@ function isOldDirectory(env: Env, { directory, member, memory: { seen } }: Direc
   env.logger.log('error', 'found an old copy of the data directory', {
     directory,
     cause,
-    effect: 'its replicas cannot lead or join the ISR until they have caught up with other replicas',
+    effect: "this broker's replicas cannot lead or join the ISR until they have caught up with other replicas",
     advice:
       'start the other nodes. If no other node has a complete replica of a partition, it stays offline until you run an unclean election',
   })

@@ -233,7 +233,7 @@ async function cut(
   if (from < logEndOffset) {
     const to = await log.setAsideTail(from)
     if (typeof to !== 'string') throw to
-    const advice = 'produce them to the topic again; to find them, run: ottla set-aside list'
+    const advice = 'produce these records to the topic again; to find them, run: ottla set-aside list'
     logger.log('error', 'set aside records of another history', { topic, partition, from, logEndOffset, to, advice })
   }
   if (sameOffset > startOffset)

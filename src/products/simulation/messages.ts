@@ -22,7 +22,8 @@ const OUTPUT_WIDTH = 200
 export function failureMessage(result: RunResult, harm: DrawnStory | undefined, hints: readonly string[]): string {
   const { story, output, profile } = result
   const faultCount = story.filter(({ isFault }) => isFault).length
-  const heading = faultCount === 0 ? 'It fails without any fault:' : `The smallest run that shows it has ${counted(faultCount, 'fault')}:`
+  const heading =
+    faultCount === 0 ? 'It fails without any fault:' : `The smallest run that shows the failure has ${counted(faultCount, 'fault')}:`
   const more = story.length > STORY_LINES ? [`           … and ${counted(story.length - STORY_LINES, 'more event')}`] : []
   return [
     headline(result),
@@ -97,7 +98,7 @@ export function differenceMessage(one: RunResult, other: RunResult, state: Share
 export function noFaultMessage(types: readonly FaultType[]): string {
   return [
     `No random fault happened in any seed, so the test shows nothing about faults. It allows ${types.join(', ')}.`,
-    'Lost requests and responses need a program of run() that calls a server. Rebalances need one that is in a consumer group.',
+    'Lost requests and responses need a program of run() that calls a server. Rebalances need a program that is in a consumer group.',
     'Allow other types, let the body wait for its programs, or set `faults: []` if the test causes all faults itself.',
   ].join('\n')
 }

@@ -94,7 +94,10 @@ export class Invariants {
     const key = `${replica.topicId} ${replica.partition} ${leaderEpoch}`
     const before = this.#leaders.get(key) ?? processNumber
     if (before !== processNumber)
-      broken(replica, `is led under epoch ${leaderEpoch} by process ${processNumber}, as before by process ${before}`)
+      broken(
+        replica,
+        `is led under epoch ${leaderEpoch} by process ${processNumber}, but process ${before} has already led it in that epoch`,
+      )
     this.#leaders.set(key, processNumber)
   }
 }

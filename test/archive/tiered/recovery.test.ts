@@ -39,7 +39,7 @@ test.each([
     await archived.sleep(2000)
     expect(await archived.problems()).toEqual(isKnown ? [] : [expect.stringContaining('its settings are lost')])
     const archive = await openArchive(cluster.clientEnv, { address: ADDRESS })
-    await expect(findTopic(archive, 't')).rejects.toThrow('reads old records from here')
+    await expect(findTopic(archive, 't')).rejects.toThrow('reads old records from this archive')
     await tiered.alter(TIERED)
     await archived.produce('t', numbers(5, 60))
     await tiered.outliveRetention()

@@ -280,7 +280,7 @@ test('a broker is drained while it serves, stopped, and removed; impossible step
   }
   await at('topic', 'create', 'wide', '-r', '3')
   expect(await refused('node', 'drain', '3')).toContain(
-    'broker 3 cannot be drained: wide has 3 replicas, but only 2 brokers are available without it',
+    'broker 3 cannot be drained: wide has 3 replicas, but only 2 brokers are available besides broker 3',
   )
   expect(await refused('node', 'remove', '3')).toContain('broker 3 is in service')
   await at('partition', 'reassign', '-t', 'wide', '--brokers', '1,3', '-r', '2', '--execute')

@@ -39,7 +39,7 @@ kafkaTest()('commits without membership are warned of, and those of a member tha
     await expect.poll(() => consumer.poll({ maxWaitMs: 100 })).toHaveLength(1)
     for (const offset of [0, 0, 0]) await consumer.commit([{ topic, partition: 0, offset }])
   }
-  const warning = expect.stringContaining('its next commit will overwrite this change: stop it first')
+  const warning = expect.stringContaining('its next commit will overwrite this change: stop that consumer first')
   expect((await api.preview('/api/group/reset-offsets', { group: 'job', to: 'end' })).warnings).toEqual([warning])
   expect((await api.preview('/api/group/skip', { group: 'job', topic, partition: 0 })).warnings).toEqual([warning])
   expect((await api.preview('/api/group/reset-offsets', { group: 'member', to: 'end' })).warnings).toEqual([])

@@ -351,7 +351,7 @@ function takeRejection(state: MembershipState, { code, reason, error, byNewCoord
 }
 
 function whyFenced({ options }: MembershipState): string {
-  return `another member joined with the group instance id '${options.groupInstanceId}': give each process its own`
+  return `another member joined with the group instance id '${options.groupInstanceId}': give each process its own id`
 }
 
 /** The member has left the group, and other members may have its partitions. */

@@ -15,7 +15,7 @@ const MISTAKES: readonly Mistake[] = [
   [/^\s|\p{Cc}/u, 'has a control character, or a space at its beginning'],
   [/^~/, 'begins with ~, which only a shell expands. Write the whole path'],
   [/^\$|^%\w+%|^[^.].*(?:\$\{|\{\{)|^\{\{/, 'contains a variable that was not expanded. Write its value instead'],
-  [/^-/, 'looks like an option. Put the address before it'],
+  [/^-/, 'looks like an option. Put the address before that option'],
   [/^(?:off|on|no|none|true|false|null|undefined)$/i, 'is not an address. For a node without an archive, leave the setting out'],
   [/^(?:s3[an]?[;.]?\/\/|s3[an]:|arn:aws)|^[^./][^/]*\.amazonaws\.com(?:\/|$)/i, 'is not like s3://bucket/prefix'],
   [/^file:/i, 'is not like file:///path'],

@@ -102,7 +102,7 @@ export function refusalOf(
   const [, cause] = OTHER_CAUSES.find(([pattern]) => pattern.test(`${error}: ${message}`)) ?? []
   if (cause !== undefined) return lasting('EACCES', `${cause} (${said})`)
   if (status === 401 || status === 403) {
-    const who = error === undefined ? `a proxy refuses it, or the credentials` : 'the credentials'
+    const who = error === undefined ? 'a proxy refuses the request, or the credentials' : 'the credentials'
     return lasting('EACCES', `${who} from ${credentials} do not allow it (${said})`)
   }
   if (error === 'AuthorizationHeaderMalformed' || error === 'PermanentRedirect')

@@ -91,7 +91,7 @@ export async function startServer(
         said = [...said, line].slice(-QUOTED_LINES)
         if (line.includes('ready to accept connections')) done()
       })
-      const advice = user === undefined ? '' : '. Under root it runs as the user nobody, who must be able to read its installation'
+      const advice = user === undefined ? '' : '. Under root Postgres runs as the user nobody, who must be able to read its installation'
       setTimeout(() => fail(new Error(`${file} is not ready after ${START_MS / 1000} s`)), START_MS).unref()
       child.on('error', error => fail(new Error(`Postgres cannot be started: ${error.message}${advice}`)))
       child.on('exit', code => {

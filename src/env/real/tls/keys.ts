@@ -11,7 +11,7 @@ const SHARED_KEY_CURVES = 'X25519:P-256'
 /** With a shared key, one end sends a name of the key. There is only one key, so the name says nothing. */
 const KEY_NAME = 'ottla'
 
-const LONGER_KEY = 'Make a new one with an RSA key of at least 2048 bits, or a key on the curve P-256'
+const LONGER_KEY = 'Make a new certificate with an RSA key of at least 2048 bits, or a key on the curve P-256'
 /** OpenSSL refuses these, though Java may still take them. Its limits differ between the releases of Node. */
 const UNUSABLE: Readonly<Record<string, string>> = {
   ERR_SSL_CA_MD_TOO_WEAK:

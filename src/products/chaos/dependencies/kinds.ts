@@ -28,7 +28,7 @@ const TABLE = {
     unconnected: 'It has not connected to the Postgres of this run.',
     bypass:
       'it handled input without connecting to the Postgres of this run, and was stopped: it may have written to its real database. ' +
-      'Let it read DATABASE_URL, name its variables with --postgres-env, or give its fixed port to --postgres',
+      'Make the program read DATABASE_URL, name its variables with --postgres-env, or give its fixed port to --postgres',
     unused: 'It has connected to Postgres, and sent no write.',
     neverFailed: 'Postgres never failed.',
   },
@@ -50,7 +50,7 @@ const TABLE = {
     unconnected: 'It has connected to no address of --proxy.',
     bypass:
       'it handled input without connecting to an address of --proxy, and was stopped: it may have written to its real server. ' +
-      'Name the variable from which it takes that address, and see that no file of settings overrides it',
+      'Name the variable from which the program takes that address, and check that no settings file overrides the variable',
     unused: 'It has connected to an address of --proxy, and no request there got a response.',
     neverFailed: 'No server of --proxy ever failed.',
   },

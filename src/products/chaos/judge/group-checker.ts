@@ -44,7 +44,13 @@ function generationFaults(group: string, events: readonly Placed<GroupEvent>[]):
     const { since, generation, isFormed, member } = event
     const known = Math.max(-1, ...assigned.filter(({ at }) => at < since).map(({ generation }) => generation))
     if (generation > known || (generation === known && !isFormed)) return []
-    return [fault('generation went back', `${member} joined ${group} in generation ${generation}, which had been in ${known}`, event)]
+    return [
+      fault(
+        'generation went back',
+        `${member} joined ${group} in generation ${generation}, but the group had already reached generation ${known}`,
+        event,
+      ),
+    ]
   })
 }
 

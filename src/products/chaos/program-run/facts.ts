@@ -68,7 +68,7 @@ function troubleOf(testbed: Testbed): string | undefined {
     (settings.jobs ?? 1) > 1 &&
     testbed.since(0, 'output').some(({ text }) => /EADDRINUSE|(address|port \d+ \w+) already in use/i.test(text))
   )
-    return 'another job has a port that it needs. Leave --jobs out, or choose the port by $OTTLA_JOB'
+    return 'another job has a port that the program needs. Leave --jobs out, or choose the port by $OTTLA_JOB'
   const isCleaned = (table = '') =>
     testbed
       .since(0, 'statement')

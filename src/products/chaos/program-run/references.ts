@@ -48,7 +48,7 @@ export class References {
   /** @returns why the state cannot be compared, as a clause, if it cannot */
   static async learn(onTestbed: OnTestbed, given: Profile, settings: RunSettings & Viewing): Promise<References | string> {
     if (!settings.hasReset && (settings.hasCheck || settings.dependencies?.includes('proxy')))
-      return 'that needs a fresh state: add --reset'
+      return 'the comparison needs a fresh state: add --reset'
     const profile = { ...given, sharesIds: true }
     // Each line comes twice. One input more shows a batch whose size divides the rest.
     let size = Math.ceil(Math.max(LEAST_SIZE, ...profile.lanes.map(({ lines, stride }) => (4 * lines.length) / stride)))

@@ -161,7 +161,7 @@ function blindSpotsOf({ references }: Ending, { comparison }: Compared): string[
   const further = noiseNames(comparison.views).filter(name => !known.includes(name))
   return [
     ...(further.length === 0 ? [] : [`also ignored as noise: ${some(further, 4)}`]),
-    ...(sum === undefined ? [] : [`a write was repeated, and ${fieldName(...sum)} is noise, so it may hold an input twice`]),
+    ...(sum === undefined ? [] : [`a write was repeated, and ${fieldName(...sum)} is ignored as noise, so it may hold an input twice`]),
   ]
 }
 

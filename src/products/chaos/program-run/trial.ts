@@ -72,6 +72,6 @@ function roleAdvice({ ledger, settings }: Testbed, profile: Profile, { outcome, 
 }
 
 function adviceForStart({ jobs = 1, hasReset }: Testbed['settings']): string {
-  if (jobs > 1) return '. If it has a port or a folder of its own, leave --jobs out, or choose them by $OTTLA_JOB'
-  return hasReset ? '' : '. If it keeps state from the previous experiment, clear it with --reset COMMAND'
+  if (jobs > 1) return '. If the program has a port or a folder of its own, leave --jobs out, or choose them by $OTTLA_JOB'
+  return hasReset ? '' : '. If the program keeps state from the previous experiment, clear it with --reset COMMAND'
 }

@@ -141,7 +141,7 @@ export function judge(facts: VerdictEvidence, promised: Promised): Decision | Wa
     if (leftMs > 0) return { waitsFor, waitedMs, leftMs, isIdle: true }
     return decided(
       'undecided',
-      `after ${duration(waitedMs)} Ottla still waits for ${waitsFor}. If they count as handled, add --role ${topic}=dead-letters`,
+      `after ${duration(waitedMs)} Ottla still waits for ${waitsFor}. If these inputs count as handled, add --role ${topic}=dead-letters`,
     )
   }
 

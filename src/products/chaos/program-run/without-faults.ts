@@ -24,7 +24,7 @@ const INPUTS = 50
 const SAMPLE_MS = 20_000
 
 const STEADY_SUMS = 'If a sum depends on the order of its inputs, give them one key in the sample'
-const SHOW_RESULTS = 'Name a field that it stores with --id, or print the results with --check'
+const SHOW_RESULTS = 'Name a field that the program stores with --id, or print the results with --check'
 
 /** The program does not work without faults. The message is a clause that says why. */
 export class DoesNotWork extends Error {}
@@ -172,9 +172,10 @@ async function firstResults(
   const candidates = mainCandidatesOf(settings)
   if (!settings.hasCheck && candidates.some(place => counts().has(place))) {
     const doubt = `the usual results may belong in ${candidates.join(' or in ')}, and there are ${countsText(settings, counts())}`
-    throw new Undecided(`${doubt}. Name the usual topic first in --out, or give it a --sample that reaches both`)
+    throw new Undecided(`${doubt}. Name the usual topic first in --out, or give a --sample that reaches both`)
   }
-  const advice = 'If it takes only its error path, give it input that it accepts with --sample. Name the usual topic first in --out'
+  const advice =
+    'If the program takes only its error path, give it input that it accepts with --sample. Name the usual topic first in --out'
   throw new DoesNotWork(`${none}: there are ${countsText(settings, counts())}. ${advice}`)
 }
 
@@ -185,5 +186,5 @@ function checkWorks(testbed: Testbed, decision: Decision): Decision {
   if (outcome === 'stuck' || outcome === 'does-not-come-back') throw new DoesNotWork(detail)
   if (outcome !== 'lost' && outcome !== 'half') return decision
   const lacking = `${findings.missing.length} of ${findings.inputs} inputs have no output`
-  throw new DoesNotWork(`${lacking}, although other inputs that differ only in their id have one`)
+  throw new DoesNotWork(`${lacking}, although other inputs that differ only in their id have an output`)
 }

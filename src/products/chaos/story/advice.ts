@@ -79,7 +79,7 @@ export const CLOSE_AT_STOP: Remedy = {
 }
 
 export const SAME_PARTITIONER: Remedy = {
-  any: 'give all producers of a topic the same partitioner; that of Java is murmur2',
+  any: 'give all producers of a topic the same partitioner; the Java client uses murmur2',
   librdkafka: 'set partitioner=murmur2_random to agree with Java',
   sarama: 'set Producer.Partitioner = sarama.NewMurmur2Partitioner to agree with Java',
   'kafka-go': 'give the Writer Balancer: kafka.Murmur2Balancer{} to agree with Java',
@@ -146,13 +146,13 @@ export const ACKNOWLEDGE_LAST: Remedy = {
 
 const CHECK_WRITES: Remedy = {
   any: 'check the result of each write. If it has failed, try again, write a dead letter, or exit without a commit',
-  librdkafka: 'check the error of each delivery report, which flush() does not do, and store no offset past a failed one',
-  Java: 'check the result of each send(), which flush() does not do, and commit no offset past a failed one',
+  librdkafka: 'check the error of each delivery report, which flush() does not do, and store no offset past a failed write',
+  Java: 'check the result of each send(), which flush() does not do, and commit no offset past a failed write',
   'Spring Kafka': COMMIT_LAST['Spring Kafka']!,
   'Kafka Streams': 'let the ProductionExceptionHandler fail instead of continuing',
   kafkajs: 'await send(), and let its error propagate from eachMessage',
-  aiokafka: 'await send_and_wait(), and commit no offset past a failed one',
-  'kafka-python': 'call get() on the result of each send(), and commit no offset past a failed one',
+  aiokafka: 'await send_and_wait(), and commit no offset past a failed write',
+  'kafka-python': 'call get() on the result of each send(), and commit no offset past a failed write',
   'franz-go': 'check ProduceSync(…).FirstErr(), and commit no offset past a failed write',
   sarama: 'do not call MarkMessage after an error of the producer, for this message or a later one',
   'kafka-go': 'use a Writer without Async, and commit no offset past a failed WriteMessages',
@@ -178,7 +178,7 @@ const TRANSACTIONS: Remedy = {
 /** sarama's AddMessageToTxn names no member, so it would not fence a zombie. */
 const SARAMA_OFFSETS = 'call AddMessageToTxnWithGroupMetadata with the result of NewConsumerGroupMetadataFromSession'
 
-const WITH_OUTBOX = 'If it has an outbox, keep each row until its write is acknowledged'
+const WITH_OUTBOX = 'If the program has an outbox, keep each row until its write is acknowledged'
 
 /** For work outside Kafka, which no transaction of Kafka covers. */
 export const SAFE_TO_REPEAT: Remedy = {
@@ -206,7 +206,7 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   'part-taken-for-whole': { any: 'write all rows of a record in one transaction. Do other work before its commit, or through an outbox' },
   'failed-statement-skipped': { any: `if the transaction of a record fails, ${TRY_AGAIN}`, 'Spring Kafka': UNLIMITED },
   'failed-call-skipped': { any: `check the status of each call. If the call of a record fails, ${TRY_AGAIN}` },
-  'idempotency-key-reused': { any: "derive the idempotency key from the record's id, so that only a retry has the same one" },
+  'idempotency-key-reused': { any: "derive the idempotency key from the record's id, so that only a retry has the same key" },
   'failed-request-skipped': { any: `check the result of each request, also of a commit. If the work on a record fails, ${TRY_AGAIN}` },
   'marked-before-work': { any: 'mark a record as done only after its work, and make that work safe to repeat' },
   'stuck-on-duplicate': { any: 'expect each record to be redelivered, and insert its row with ON CONFLICT DO NOTHING' },
@@ -243,7 +243,7 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   'answer-or-outbox': { any: `without an outbox, respond only when the write is acknowledged. ${WITH_OUTBOX}` },
   'answer-before-acknowledgement': {
     any: `respond when the write is acknowledged, and with an error if it has failed. ${WITH_OUTBOX}`,
-    librdkafka: `respond only after the delivery report, and with an error if it has one. ${WITH_OUTBOX}`,
+    librdkafka: `respond only after the delivery report, and with an error if the delivery has failed. ${WITH_OUTBOX}`,
     Java: `wait for the result of send() before the response. ${WITH_OUTBOX}`,
     kafkajs: `await send() before the response. ${WITH_OUTBOX}`,
     aiokafka: `await send_and_wait() before the response. ${WITH_OUTBOX}`,
@@ -303,7 +303,7 @@ export const REMEDIES: Readonly<Record<CauseName, Remedy>> = {
   },
   'reordered-by-program': { any: 'work on the records of one key one after the other' },
   'stuck-on-record': { any: 'after a few attempts, send such a record to a dead letter topic' },
-  'does-not-start': { any: 'check its output for what blocks the start, such as a lock or a file left by the previous process' },
+  'does-not-start': { any: "check the program's output for what blocks the start, such as a lock or a file left by the previous process" },
   'exits-for-good': { any: 'exit with a code other than 0 after an error' },
   'transaction-left-open': { any: 'keep the transactional id across restarts, so that the successor aborts the transaction at once' },
   'hangs-in-transaction': {

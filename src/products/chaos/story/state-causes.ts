@@ -13,7 +13,9 @@ export const STATE_CAUSES = {
   },
   'stale-overwrite': {
     text: 'So an older event overwrites a newer one.',
-    remedy: { any: 'store the version or the offset of the newest event in the row, and update the row only for a higher one' },
+    remedy: {
+      any: 'store the version or the offset of the newest event in the row, and update the row only for an event with a higher version or offset',
+    },
   },
 } satisfies Record<string, { readonly text: string; readonly remedy: Remedy }>
 

@@ -78,7 +78,7 @@ export const CHANGE = struct({
   /** Consequences that cannot be undone, or that are easily missed. */
   warnings: TEXTS,
   /** Does the same in a POSIX shell. It has no password: that comes from OTTLA_USER. */
-  command: text('Does the same in a POSIX shell'),
+  command: text('The equivalent command for a POSIX shell'),
   isExecuted: FLAG,
 })
 export type ChangeAnswer = TypeOf<typeof CHANGE>
@@ -254,8 +254,8 @@ export const ACL = struct({
   permission: choice(['allow', 'deny']),
   operation: text('read, write, describe, alter-configs, all …'),
   resourceType: text('topic, group, transactional-id or cluster'),
-  name: text('* stands for every one. It has no meaning for the cluster', { maxLength: 10_000 }),
-  isPrefix: optional(flag('For all names that begin with name')),
+  name: text('Name of the resource, or * for all. Ignored if the resource is the cluster', { maxLength: 10_000 }),
+  isPrefix: optional(flag('Treat `name` as a prefix')),
   host: optional(text('Address of the client. Default: *', { minLength: 1, maxLength: 250 })),
 })
 export type Acl = TypeOf<typeof ACL>
@@ -290,7 +290,7 @@ export const SHOWN_BYTES = struct({
   text: text('JSON text with the formats json, avro, protobuf and json-schema'),
   sizeBytes: COUNT,
   /** `text` is only the beginning: 1,000 characters in a list, 1,000,000 in `/api/record/describe`. */
-  isCut: flag('The text is only the beginning'),
+  isCut: flag('Whether the text is truncated'),
   /** `name` is that of the record, the message or the title. */
   schema: optional(struct({ id: COUNT, name: TEXT, subject: TEXT_OR_NULL, version: NUMBER_OR_NULL })),
   problem: optional(text('Why the bytes could not be read with their schema')),

@@ -98,7 +98,9 @@ const SCHEMA = {
   subject,
   type: answers.SCHEMA_TYPE,
   schema: text('The text of the schema', { minLength: 1 }),
-  references: optional(list(struct({ name: name('The name by which the schema uses it'), subject, version: whole(undefined, 1) }))),
+  references: optional(
+    list(struct({ name: name('The name by which the schema refers to the other schema'), subject, version: whole(undefined, 1) })),
+  ),
 }
 const ON_NODE = { request: { node }, needs: [['ALTER', 'cluster']] } as const
 
@@ -123,7 +125,11 @@ export const CONTRACT = {
       topic: optional(topic),
       group: optional(group),
       transactionalId: optional(transactionalId),
-      route: optional(name('Check only this route. Without it, creating topics, schemas and the group of a redrive are not checked')),
+      route: optional(
+        name(
+          "Check only this route. The permissions for creating topics, for schemas and for a redrive's group are checked only if a route is given",
+        ),
+      ),
     },
     answer: answers.PERMISSIONS,
   }),
@@ -320,14 +326,15 @@ export const CONTRACT = {
     budget: 'searches',
   }),
   sendBack: change('/api/redrive', {
-    summary: 'Send dead letters back. After 2 s it responds, and continues in the background; /api/redrive/describe shows its progress',
+    summary:
+      'Send dead letters back. If that takes more than 2 s, the call returns and the redrive continues in the background; /api/redrive/describe shows its progress',
     request: {
       topic,
       error: optional(name('Only dead letters with this error')),
       origin: optional(topic),
       records: optional(list(struct({ partition, offset }), 'Only these', { minItems: 1, maxItems: 1000 })),
       max: optional(whole('At most so many', 1)),
-      overwrite: optional(flag('Also records that replace a newer value, or bring back a deleted key, in a compacted topic')),
+      overwrite: optional(flag('Also send records that replace a newer value, or bring back a deleted key, in a compacted topic')),
       rate: optional(whole('Records per second', 1)),
     },
     needs: [

@@ -59,7 +59,8 @@ export async function committerWarning(
   if (ageMs === Infinity) return undefined
   return (
     `Group ${plainText(groupId)} has no member, but its offsets are being committed, most recently ${duration(Math.max(1000, ageMs))} ` +
-    'ago. If a consumer with manually assigned partitions is still running, its next commit will overwrite this change: stop it first.'
+    'ago. If a consumer with manually assigned partitions is still running, its next commit will overwrite this change: ' +
+    'stop that consumer first.'
   )
 }
 

@@ -48,7 +48,7 @@ function planned<T>(id: number, plan: () => T): T {
     const { message } = cause as Error
     const advice =
       'Add a broker first, or lower the replication factor: ottla partition reassign --topic NAME --replication-factor N --brokers …'
-    throw new Error(`broker ${id} cannot be drained: ${message} without it.\n${advice}`, { cause })
+    throw new Error(`broker ${id} cannot be drained: ${message} besides broker ${id}.\n${advice}`, { cause })
   }
 }
 

@@ -160,7 +160,7 @@ export function encode({ id, parsed: schema }: FoundSchema, text: string, like?:
 function whyMissing(id: number, error: unknown): string {
   const { kind, error: reason } = failureOf(error)
   return kind === 'not-found'
-    ? `It begins like a record with schema ${id}, which the registry does not have.`
+    ? `The first bytes refer to schema ${id}, which the registry does not have.`
     : `Schema ${id} cannot be read. ${reason}`
 }
 

@@ -40,11 +40,11 @@ const CLOCK_TOLERANCE_MS = 30_000
 const WANTED_REPLICAS = 3
 
 const CLUSTER: Subject = { type: 'cluster' }
-const STATUS: Repair = { sentence: 'This shows the nodes and their replicas.', command: ['cluster', 'status'], action: null }
+const STATUS: Repair = { sentence: 'This command shows the nodes and their replicas.', command: ['cluster', 'status'], action: null }
 const CHECK_DISK =
   'Check that disk, and the other programs that use it.\nCheck the CPU load too: an overloaded machine makes its disk look slow.'
 const CHECK_NETWORK =
-  'Check its network, and the load of its machine.\nIf high latency to this broker is expected: ' +
+  "Check the broker's network, and the load of its machine.\nIf high latency to this broker is expected: " +
   'ottla config set --brokers broker.demotion.enable=false'
 const WITHOUT_MAJORITY =
   'Without a majority of the voters nothing can be written or changed. Start the voters that are down.\n' +
@@ -253,7 +253,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
       aboutNode(
         node,
         `Node ${node.nodeId} has no archive, so the partitions that it leads are not backed up.`,
-        'Start it with the same --archive as the others.',
+        'Start the node with the same --archive as the other nodes.',
       ),
   }),
   row({
@@ -269,7 +269,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
     says: ({ address }) =>
       aboutCluster(
         'The archive is behind: a partition has no leader, or the store is too slow.',
-        `To see which: ottla archive status ${shellWord(visible(address))}`,
+        `To see the cause: ottla archive status ${shellWord(visible(address))}`,
       ),
   }),
   row({
@@ -306,7 +306,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
     says: node =>
       aboutNode(
         node,
-        `The disk of node ${node.nodeId} is slow: flushes took up to ${(node.slowFlushMs / 1000).toFixed(1)} s in the last 30 s. Partitions with a replica there wait for them.`,
+        `The disk of node ${node.nodeId} is slow: flushes took up to ${(node.slowFlushMs / 1000).toFixed(1)} s in the last 30 s. Partitions with a replica there wait for these flushes.`,
         CHECK_DISK,
       ),
   }),
@@ -359,7 +359,7 @@ export const CONCERNS: readonly Row<unknown>[] = [
         subject: { type: 'dead-letters', topic },
         sentence: `${counted(waiting!, 'dead letter')} ${verb(waiting!, 'waits', 'wait')} in ${topic}${age}.`,
         repairs: [
-          { sentence: 'When the cause is fixed, send them back.', command: ['redrive', topic], action: { type: 'redrive', topic } },
+          { sentence: 'When the cause is fixed, send the records back.', command: ['redrive', topic], action: { type: 'redrive', topic } },
         ],
       }
     },
@@ -507,7 +507,9 @@ function aboutDemoted({ nodeId, demotion }: Cluster['demoted'][number], { topics
         .map(({ partition }) => keyOf({ topic, partition })),
   )
   const effect =
-    needing.length === 0 ? 'Writes no longer wait for it.' : `Writes still wait for it where its replica is needed: ${listed(needing)}.`
+    needing.length === 0
+      ? 'Writes no longer wait for this broker.'
+      : `Writes still wait for this broker where its replica is needed: ${listed(needing)}.`
   return aboutNode(
     { nodeId },
     `Broker ${nodeId} is demoted because ${slownessText(reason)} (waits of ${waits}).`,

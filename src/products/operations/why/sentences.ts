@@ -24,7 +24,7 @@ const WORDS: { readonly [K in Finding['kind']]: (group: GroupEvidence, standstil
   'no-leader': (_, { partitions }) => ({
     sentence: `cannot read ${names(partitions)}, which ${verb(partitions.length, 'has', 'have')} no leader`,
     evidence: [],
-    repairs: [advice('Start the brokers that are down. This shows which they are.', ['cluster', 'status'])],
+    repairs: [advice('Start the brokers that are down. This command lists them.', ['cluster', 'status'])],
   }),
   'before-first-record': beforeFirstRecord,
   'after-last-record': (group, { partitions }) => ({
@@ -60,7 +60,7 @@ function beforeFirstRecord(group: GroupEvidence, { partitions }: Of<'before-firs
     sentence: `has an offset before the first record of ${names(partitions)}${andNoMember(group)}: ${deleted}`,
     evidence: [
       ...some(partitions, each => `Its offset in ${keyOf(each)} is ${each.offset}, and the partition begins at ${each.logStartOffset}.`),
-      'A member with auto.offset.reset=none fails there, and one with latest skips all records that are left.',
+      'A member with auto.offset.reset=none fails there, and one with auto.offset.reset=latest skips all records that are left.',
     ],
     repairs: some(partitions, each => move(group, each, each.logStartOffset!, `resume at the first record of ${keyOf(each)}`)),
   }
@@ -99,7 +99,7 @@ function failingRecord(group: GroupEvidence, { finding, partitions, standingMs }
     return {
       sentence: `${stuck}: ${counted(departures.length, 'member')} in a row started there and left without making progress`,
       evidence: [
-        `The last one, ${plainText(last.clientId)}, left ${duration(group.now - last.leftAt)} ago, ${duration(last.leftAt - last.assignedAt)} after it got its partitions.`,
+        `The last member, ${plainText(last.clientId)}, left ${duration(group.now - last.leftAt)} ago, ${duration(last.leftAt - last.assignedAt)} after it got its partitions.`,
         "If the program commits several records at once, the failing record may be a later one. The program's log has the error.",
         'A program that exits after every start for another reason, such as a database that is down, looks the same.',
       ],
@@ -129,7 +129,9 @@ function slowPoll(group: GroupEvidence, { finding: { departures }, partitions }:
       `That was ${duration(group.now - leftAt)} ago${departures.length > 1 ? `, and it has happened ${counted(departures.length, 'time')}` : ''}.`,
       'The member had records to process all that time, but committed no offset. The next member begins with the same records.',
       ...(mayHaveDied
-        ? ["A member that is killed leaves after its session timeout, which is about as long. The member's log shows which happened."]
+        ? [
+            "The member may have been killed instead: its session timeout is about as long as its max.poll.interval.ms. Check the member's log.",
+          ]
         : []),
     ],
     repairs: [
@@ -159,7 +161,7 @@ function otherProgram(group: GroupEvidence, { finding: { sign, others }, partiti
   return {
     sentence: `${sign === 'client-ids' || partitions.length === 0 ? 'most likely has' : 'has'} another program in the same group: ${seen}`,
     evidence: [effect],
-    repairs: [advice('Stop one of the programs, or give it a group.id of its own. This lists the members.', describe(group))],
+    repairs: [advice('Stop one of the programs, or give it a group.id of its own. This command lists the members.', describe(group))],
   }
 }
 
@@ -169,8 +171,8 @@ function rebalancing(group: GroupEvidence, { finding: { count, firstAt, visits }
   if (last === undefined) {
     return {
       sentence: `${often}, with the same members`,
-      evidence: ['A member asks for a rebalance when its subscription changes, or the topics that it subscribes to.'],
-      repairs: [advice('Read the logs of the members. This lists them.', describe(group))],
+      evidence: ['A member asks for a rebalance when its subscription changes, or when its subscribed topics change.'],
+      repairs: [advice('Read the logs of the members. This command lists them.', describe(group))],
     }
   }
   const names = [...new Set(visits.map(({ clientId }) => plainText(clientId) || 'a client without an id'))]
@@ -229,7 +231,7 @@ function noMember(group: GroupEvidence, standstill: Of<'no-member'>): Words {
     evidence: [`None of its ${counted(members.length, 'member')} subscribes to ${listed(dropped)}.`],
     repairs: [
       advice(`Start a member that subscribes to ${listed(dropped)}.`),
-      advice('If the group is done with it, delete its offsets.', forget),
+      advice('If the group no longer needs a topic, delete its offsets for that topic.', forget),
     ],
   }
 }
@@ -241,14 +243,14 @@ function notCommitting(group: GroupEvidence, { finding, partitions, standingMs }
     return {
       sentence: `has been rebalancing for ${duration(standingMs)}, and ${waitingIn(partitions)}`,
       evidence: [`Its state is ${group.state}. A rebalance waits until each member has polled, or has timed out.`],
-      repairs: [advice('Look for a member that hangs. This lists the members.', describe(group))],
+      repairs: [advice('Look for a member that hangs. This command lists the members.', describe(group))],
     }
   }
   if (partitions.every(({ offset }) => offset === null)) {
     return {
       sentence: `has no offset in ${names(partitions)}: ${memberName(member)} has committed nothing there for ${duration(standingMs)}`,
       evidence: [
-        'It may commit rarely or never, may have started at the end (auto.offset.reset=latest), or may be stuck on its first records.',
+        'The member may commit rarely or never, may have started at the end (auto.offset.reset=latest), or may be stuck on its first records.',
       ],
       repairs: [advice(`Read the log of ${memberName(member)}.`), showRecord(first)],
     }
@@ -261,7 +263,7 @@ function notCommitting(group: GroupEvidence, { finding, partitions, standingMs }
     const limit = `its max.poll.interval.ms of ${duration(member.maxPollIntervalMs)}`
     const isOver = standingMs > member.maxPollIntervalMs
     evidence.push(
-      isOver ? `The member has stayed in the group beyond ${limit}.` : `If it does not poll, it leaves the group after ${limit}.`,
+      isOver ? `The member has stayed in the group beyond ${limit}.` : `If the member does not poll, it leaves the group after ${limit}.`,
     )
   }
   if (group.departures === null && (group.kind === 'classic' || group.kind === 'consumer'))

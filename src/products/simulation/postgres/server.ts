@@ -180,7 +180,7 @@ function endlessWait({ holder, waiter, limitMs }: { readonly holder: Client; rea
     )
   const advice =
     waiter === TEST_HOST
-      ? 'The test waits for itself if that transaction waits for the test: do not call db.query meanwhile'
+      ? 'This is a deadlock if that transaction waits for the test: do not call db.query meanwhile'
       : 'End the transaction before waiting for another user of the database'
   return `${nameOf(waiter)} waits for the database, where ${nameOf(holder.host)} ${facts}. ${REASON}. ${advice}.`
 }

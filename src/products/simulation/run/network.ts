@@ -25,7 +25,8 @@ const KAFKA_PORT = /^\d?909[2-9]$/
 const FOREIGN_PORTS: readonly number[] = [6379, 27017, 3306, 5672]
 
 /** Vitest and Jest set the variable, and many servers then leave `listen` to their tests. */
-const NOT_IN_TESTS = " Its NODE_ENV is 'test'. If that keeps it from listening, give run() the option `env: { NODE_ENV: 'production' }`."
+const NOT_IN_TESTS =
+  " Its NODE_ENV is 'test'. If that keeps the program from listening, give run() the option `env: { NODE_ENV: 'production' }`."
 
 /** A server on a host of its own, which no fault hits. */
 export interface PlayedServer {

@@ -39,7 +39,9 @@ export interface Identity {
 export function newIdentity(hostname: string, index: number, launch: Launch, warn: (text: string) => void): Identity {
   const { script, hasOwnModules, variables } = launch
   for (const name of READ_AT_START.filter(each => variables[each] !== undefined && variables[each] !== process.env[each]))
-    warn(`Node ignores ${name} in the option env of run(), because it reads it only at its start. Set ${name} for the whole test command.`)
+    warn(
+      `Node ignores ${name} in the option env of run(), because it reads that variable only at startup. Set ${name} for the whole test command.`,
+    )
   const given = Object.entries({ ...process.env, HOSTNAME: hostname, ...variables }).filter(([, value]) => value !== undefined)
   const env = new Proxy(Object.fromEntries(given.map(([name, value]) => [name, String(value)])), { set: setVariable })
   return {

@@ -40,7 +40,7 @@ const ADVICE = {
   server: 'only TCP ports are simulated. Let it listen on a port',
   thread: `another thread or process has its own time. Do the work in this thread, ${OR_OUTSIDE}. ${IN_REAL_TIME}`,
   pool: `it runs in a real thread. Use the synchronous function, ${OR_OUTSIDE}. ${IN_REAL_TIME}`,
-  early: `a module took the function before ottla/simulation was loaded. Import that first, or let the runner load it: ${PRELOAD}`,
+  early: `a module took the function before ottla/simulation was loaded. Import ottla/simulation first, or let the runner load it: ${PRELOAD}`,
   tls: 'simulated connections are not encrypted. Use tls.connect, which leaves TLS out',
 } as const
 

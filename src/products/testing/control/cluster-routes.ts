@@ -40,7 +40,7 @@ function role<Body>(path: string, { summary, body, what, holder }: Role<Body>): 
   return checked<Body & { readonly not?: number }>({
     path,
     summary,
-    body: fields({ ...body.properties, not: whole('Waits for another node than this one'), ...WAIT }, body.required),
+    body: fields({ ...body.properties, not: whole('Waits until a node other than this one has the role'), ...WAIT }, body.required),
     answer: fields({ node: NODE_ID }),
     act: (call, given) =>
       until(call, `${what(given)}${given.not === undefined ? '' : ` other than ${given.not}`}`, async (view, waitedMs) => {

@@ -24,15 +24,20 @@ export const FAILURES = [
   { kind: 'timeout', status: 422, fits: is(WaitTimeout), meaning: 'A wait timed out' },
   { kind: 'assertion', status: 500, fits: is(AssertionError), meaning: 'The cluster has violated an invariant' },
   { kind: 'unsupported', status: 501, fits: needsEmbeddedCluster, meaning: 'The call needs an embedded cluster: skip the test' },
-  { kind: 'kafka', status: 409, fits: is(KafkaError), meaning: "Kafka has refused. `code` has Kafka's name of the error" },
-  { kind: 'state', status: 409, fits: () => true, meaning: 'The state does not allow it, as for a node that is down already' },
+  { kind: 'kafka', status: 409, fits: is(KafkaError), meaning: "Kafka has refused the request. `code` has Kafka's name of the error" },
+  {
+    kind: 'state',
+    status: 409,
+    fits: () => true,
+    meaning: 'The current state does not allow the call, such as killing a node that is already down',
+  },
 ] as const
 
 export const FAILURE = fields(
   {
     error: text('One or more sentences'),
     kind: choice([...new Set(FAILURES.map(({ kind }) => kind))]),
-    code: text("With the kind 'kafka': its name of the error"),
+    code: text("Kafka's name of the error, if `kind` is 'kafka'"),
   },
   ['error', 'kind'],
 )

@@ -48,7 +48,7 @@ const CAUSED = fields({
   id: text('For DELETE /faults/{id}'),
   ...FAULT_TABLE.throttle.arguments.properties,
   ...FAULT_TABLE.fail.arguments.properties,
-  applied: whole('Number of requests to which it has applied'),
+  applied: whole('Number of requests to which the fault has applied'),
 })
 export const STATUS = fields({
   clusterId: text('Id of the cluster'),

@@ -17,7 +17,7 @@ const REQUEST = fields({
   groups: list(text('Name of a consumer group')),
   node: whole('Node that received the request'),
   timestamp: whole('Time of arrival in milliseconds since 1970'),
-  answered: flag('False while the request waits, and stays false if it gets no response'),
+  answered: flag('False until the broker has responded to the request'),
   error: text('The first error in the response; missing if there is none'),
 })
 /** An answer that is plain text in place of JSON. */
@@ -36,7 +36,10 @@ async function status(call: Call): Promise<object> {
   }
 }
 
-const WHOLE_STATUS = fields({ ...STATUS.properties, embedded: flag('False in front of an external Kafka, whose nodes are not listed') })
+const WHOLE_STATUS = fields({
+  ...STATUS.properties,
+  embedded: flag('False if the tests use an external Kafka, whose nodes are not listed'),
+})
 
 const WHOLE_CLUSTER: readonly Route[] = [
   { method: 'GET', path: '/status', summary: 'The cluster, its nodes and the faults of requests', answer: WHOLE_STATUS, act: status },
@@ -64,7 +67,7 @@ const WHOLE_CLUSTER: readonly Route[] = [
     method: 'GET',
     path: '/requests',
     summary: 'The last requests that clients have sent, the oldest first',
-    query: { api: text("Only this one of Kafka's APIs"), ...REQUEST_FILTER_FIELDS },
+    query: { api: text('Only requests of this Kafka API'), ...REQUEST_FILTER_FIELDS },
     answer: list(REQUEST),
     act({ cluster, query }) {
       const { api, ...others } = query

@@ -61,14 +61,14 @@ const once = <T>(kafka: TestKafka, poll: () => Promise<T>) => kafka.wait({ timeo
 export const SCOPE_ROUTES: readonly Route[] = [
   checked<ScopeOptions>({
     path: '/scopes',
-    summary: 'Begins the scope of a test, or of a class of tests. Records that are older than the scope do not count in it',
+    summary: 'Begins the scope of a test, or of a class of tests. The scope ignores records that were written before it began',
     body: fields({
       name: text('Name of the test, for the names of its topics'),
       parent: text('Id of the scope around this one'),
       timeoutMs: timeLimit("4000; 30000 with Kafka's timing, and 15000 for an external Kafka"),
       keep: flag('The end of the scope only undoes faults, and removes nothing'),
     }),
-    answer: fields({ id: text(), timeoutMs: whole('The time limit of its waits') }),
+    answer: fields({ id: text(), timeoutMs: whole('The time limit of waits in this scope') }),
     async act({ scopes }, body) {
       const id = await scopes.begin(body)
       return { id, timeoutMs: scopes.timeoutOf(id) }
@@ -127,7 +127,11 @@ export const SCOPE_ROUTES: readonly Route[] = [
   inScope<{ topic: string; cursor?: string }>('peek', {
     summary: 'As `next`, but the record stays unread. For callers that choose a record themselves, and then `take` it',
     body: fields(
-      { topic: TOPIC, cursor: text('From the last response: continues after that record, within the same time limit'), ...WAIT },
+      {
+        topic: TOPIC,
+        cursor: text('The cursor of the last response. The call continues after that record, within the same time limit'),
+        ...WAIT,
+      },
       ['topic'],
     ),
     answer: fields({ record: RECORD, cursor: text() }),
@@ -142,7 +146,7 @@ export const SCOPE_ROUTES: readonly Route[] = [
   inScope<TestRecord>('take', {
     summary: 'Marks a record from `peek` as read',
     body: fields(PLACE, Object.keys(PLACE)),
-    answer: fields({ taken: flag('False if another call has taken it') }),
+    answer: fields({ taken: flag('False if another call has taken the record') }),
     act: (kafka, place) => ({ taken: kafka.take(place) }),
   }),
   inScope<{ topic: string }>('records', {
@@ -182,7 +186,7 @@ export const SCOPE_ROUTES: readonly Route[] = [
       {
         group: GROUP,
         topic: TOPIC,
-        offset: { ...either(whole(), list(orNull(whole()))), description: 'A list has one for each partition' },
+        offset: { ...either(whole(), list(orNull(whole()))), description: 'One offset, or a list with an offset for each partition' },
       },
       ['group', 'topic', 'offset'],
     ),

@@ -126,6 +126,6 @@ describe.skipIf(!HAS_CHROMIUM)(`the console in Chromium${WITHOUT_CHROMIUM}`, { t
       await sees(main(page), 'The broker is up')
     })
     await sees(page!.getByRole('banner'), 'The console does not respond')
-    await sees(page!.getByRole('heading', { level: 1 }), 'It is not known how the cluster is doing')
+    await sees(page!.getByRole('heading', { level: 1 }), 'The current state of the cluster is not known')
   })
 })

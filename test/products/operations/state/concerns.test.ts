@@ -93,7 +93,7 @@ describe('a demoted broker', () => {
     expect(answer.summary.sentence).toBe('All 3 brokers are up; broker 3 is demoted.')
     expect(status.nodes[2]).toMatchObject({ state: 'up', demotion: { reason: 'network', count: 2 } })
     expect(terminal).toMatch(/3 brokers \(1 demoted\).*:9094 +demoted .*All replicas are in sync, except on demoted brokers\./s)
-    expect(terminal).toMatch(/2 times in a row.*Writes no longer wait for it.*Check its network/s)
+    expect(terminal).toMatch(/2 times in a row.*Writes no longer wait for this broker.*Check the broker's network/s)
   })
 
   test.each(['disk', 'network'])('is the only concern about its slow flushes and its missing copies, for the reason %s', async reason => {
@@ -112,7 +112,7 @@ describe('a demoted broker', () => {
 
   test('is named with the partitions that still wait for it', async () => {
     const { terminal } = await shown([demoted('disk'), partition(1, { replicas: [2, 3], isr: [2, 3] })])
-    expect(terminal).toContain('Writes still wait for it where its replica is needed: orders-1.')
+    expect(terminal).toContain('Writes still wait for this broker where its replica is needed: orders-1.')
   })
 
   test('is one event, and so is its return', () => {

@@ -217,7 +217,7 @@ const CHANGES: readonly [change: string, writer: object, reader: object, verdict
     'minProperties grows',
     { type: 'object', minProperties: 1 },
     { type: 'object', minProperties: 2 },
-    '#/minProperties: objects could have fewer than 2 properties.',
+    '#/minProperties: objects could have fewer than 2 properties, which is no longer allowed.',
   ],
   [
     'dependencies are added',
@@ -251,10 +251,20 @@ const CHANGES: readonly [change: string, writer: object, reader: object, verdict
     'a closed tuple loses an item',
     { type: 'array', items: [text, text], additionalItems: false },
     { type: 'array', items: [text], additionalItems: false },
-    '#: arrays could have more than 1 items.',
+    '#: arrays could have more than 1 items, which is no longer allowed.',
   ],
-  ['uniqueItems is added', { type: 'array' }, { type: 'array', uniqueItems: true }, '#/uniqueItems: arrays could have an item twice.'],
-  ['maxItems shrinks', { type: 'array', maxItems: 3 }, { type: 'array', maxItems: 2 }, '#/maxItems: arrays could have more than 2 items.'],
+  [
+    'uniqueItems is added',
+    { type: 'array' },
+    { type: 'array', uniqueItems: true },
+    '#/uniqueItems: arrays could have an item twice, which is no longer allowed.',
+  ],
+  [
+    'maxItems shrinks',
+    { type: 'array', maxItems: 3 },
+    { type: 'array', maxItems: 2 },
+    '#/maxItems: arrays could have more than 2 items, which is no longer allowed.',
+  ],
   ['contains is given up', { type: 'array', contains: text }, { type: 'array' }, READABLE],
   [
     'contains is added',

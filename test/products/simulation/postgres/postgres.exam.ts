@@ -132,7 +132,7 @@ describe('a transaction', () => {
       await new Promise(resolve => run('app', async () => resolve(await (await connect(db.url)).query('begin'))))
       await db.query('select 1')
     }
-    await expect(play(body)).rejects.toThrow(/the test waits for the database, where app-1 has held a transaction.*waits for itself/)
+    await expect(play(body)).rejects.toThrow(/the test waits for the database, where app-1 has held a transaction.*This is a deadlock/)
   })
 
   test('may last as long as a slow write to Kafka, while another connection of its process waits', () =>

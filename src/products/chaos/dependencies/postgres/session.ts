@@ -135,7 +135,8 @@ export class Session {
     const opening = Buffer.from(first.header + first.bare)
     const reply = replyTo(SCRAM, first, { password, message: (await this.#exchange(SCRAM, opening.length, opening)).data })
     if (typeof reply === 'string') throw new Error(`the login to Postgres has failed: ${reply}`)
-    if (!provesServer(reply, (await this.#exchange(reply.message)).data)) throw new Error('Postgres does not know the password')
+    if (!provesServer(reply, (await this.#exchange(reply.message)).data))
+      throw new Error('Postgres did not prove that it knows the password')
     await this.#exchange()
   }
 }

@@ -145,7 +145,7 @@ export class SqlLoader {
 
   #refuse(place: string, cause: Error): never {
     const advice = /^extension .* is not available|extension control file|^collation .* does not exist/.test(cause.message)
-      ? 'Install it, or name a server that has it with --disposable-server'
+      ? 'Install the missing extension or collation, or name a server that has it with --disposable-server'
       : WAY_OUT
     throw new SqlFileError(`${place}: ${cause.message} (Postgres ${this.#template.version}). ${advice}`, { cause })
   }

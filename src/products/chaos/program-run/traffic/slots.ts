@@ -91,7 +91,7 @@ export function adviceOn(record: SavedRecord, field: string, option: '--id' | '-
   const unique = fields.filter(looksUnique)
   const likely = nearestName(field, looksUnique(field) ? unique : fields) ?? unique.find(each => /id$/i.test(each))
   if (likely !== undefined) return `Did you mean ${option} ${plainText(likely)}?`
-  if (fields.length === 0) return `No field of the value can hold one, but ${option} also takes key or headers.NAME`
+  if (fields.length === 0) return `No field of the value can hold an id, but ${option} also takes key or headers.NAME`
   return `${option} names one of: ${some((unique.length > 0 ? unique : fields).map(plainText))}`
 }
 

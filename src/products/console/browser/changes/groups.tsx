@@ -42,7 +42,9 @@ export function MoveOffsets({ group, topics, partition }: MoveProps): VNode {
       <div class="fields">
         <SelectField label="Move to" choices={TARGETS} {...bind('target')} />
         {form.target === 'time' && <TextField label="Time" hint="15m or 2h ago, or 2026-01-31 12:00." {...bind('time')} />}
-        {form.target === 'offset' && <TextField label="Offset" hint="1200, or -10 and +10 from where it is." {...bind('offset')} />}
+        {form.target === 'offset' && (
+          <TextField label="Offset" hint="An offset such as 1200, or -10 or +10 to move from the current offset." {...bind('offset')} />
+        )}
       </div>
     </Change>
   )

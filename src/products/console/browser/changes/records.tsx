@@ -140,7 +140,7 @@ export function SendBack({ selection }: SendBackProps): VNode {
           <NumberField label="Records a second" min={1} placeholder="no limit" {...bind('rate')} />
         </div>
       )}
-      <CheckField label="Also records that undo newer ones in a compacted topic" {...bind('overwrite')} />
+      <CheckField label="Also send records that overwrite newer ones in a compacted topic" {...bind('overwrite')} />
     </Change>
   )
 }

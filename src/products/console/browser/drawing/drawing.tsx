@@ -101,7 +101,7 @@ function Broker({ node, frame, controls }: { readonly node: DrawnNode; readonly 
         <p class="vote small">
           {quorum?.leaderId === nodeId && <span class="controller">★ controller</span>}
           {epoch !== undefined && (
-            <span class="quiet" title="The number of the last election of a controller that this broker knows of.">
+            <span class="quiet" title="The latest controller election that this broker knows of. Elections are numbered.">
               epoch {epoch}
             </span>
           )}

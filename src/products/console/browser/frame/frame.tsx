@@ -116,7 +116,7 @@ function Head({ page }: { readonly page: Place['page'] }): VNode {
             </a>
           )}
           <span class="for-screen-readers" role="status">
-            {summary?.severity === 'critical' && 'Something is critical. The page Now says what.'}
+            {summary?.severity === 'critical' && 'There is a critical problem. Open “Now” for details.'}
           </span>
         </div>
         <Freshness status={status} />

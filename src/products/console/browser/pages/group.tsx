@@ -83,7 +83,7 @@ function Group({ details: { group, causes, lags, members, partitions } }: { read
       )}
       <Panel title="Partitions">
         {partitions.total === 0 ? (
-          <Empty title="The group has no committed offset yet.">It gets one in each partition when a member commits an offset.</Empty>
+          <Empty title="The group has no committed offset yet.">Offsets appear here when a member commits.</Empty>
         ) : (
           <Surrounded by={{ positionControls: position => <PositionControls group={groupId} position={position} causes={causes} /> }}>
             <Positions group={{ causes, members, partitions: partitions.rows }} />

@@ -21,7 +21,10 @@ import { shellLine } from '../text/typed.ts'
 
 /** Rows of a list before the link that shows all. */
 const FIRST_ROWS = 6
-const NOT_KNOWN: Summary = { severity: 'critical', sentence: 'It is not known how the cluster is doing. This page shows an earlier state.' }
+const NOT_KNOWN: Summary = {
+  severity: 'critical',
+  sentence: 'The current state of the cluster is not known. This page shows an earlier state.',
+}
 
 export function NowPage(): VNode {
   const read = useRead('/api/cluster/status', {}, OFTEN_MS)

@@ -29,7 +29,9 @@ export function SchemasPage(): VNode {
     </Permitted>
   )
   const none = (
-    <Empty title="There is no schema yet.">Producers register theirs with a schema registry. The console then decodes their records.</Empty>
+    <Empty title="There is no schema yet.">
+      Producers register their schemas with a schema registry. The console then decodes their records.
+    </Empty>
   )
   return (
     <Page title="Schemas" about={ABOUT} actions={add}>

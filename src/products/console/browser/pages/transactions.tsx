@@ -8,7 +8,9 @@ import { Empty } from '../parts/status.tsx'
 const ABOUT = 'A transaction writes several records as one. While it is open, consumers with read_committed wait at its first record.'
 
 const NONE = (
-  <Empty title="No transaction is open.">Most last only milliseconds. One that stays open is listed here, with what it holds back.</Empty>
+  <Empty title="No transaction is open.">
+    Most transactions last only milliseconds. One that stays open is listed here, with the records that it holds back.
+  </Empty>
 )
 
 export function TransactionsPage(): VNode {

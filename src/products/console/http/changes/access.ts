@@ -18,12 +18,13 @@ export async function addAcl(context: Context, request: RequestOf<'addAcl'>): Pr
   if (resourceName === '') throw new OperationError('invalid', `Name the ${request.acl.resourceType}, or * for every one.`)
   const present = await aclsOf(admin, { resourceType, resourceName, patternType: 'MATCH' })
   const [allowsWithoutAcl] = await brokerSettings(admin, ['allow.everyone.if.no.acl.found'])
-  const first = 'It is the first ACL on this resource. With allow.everyone.if.no.acl.found, all other users lose their access to it.'
+  const first =
+    'This is the first ACL on this resource. With allow.everyone.if.no.acl.found, all other users lose their access to the resource.'
   return {
     text: aclRow(acl).sentence,
     warnings: [
       ...(present.length === 0 && allowsWithoutAcl !== 'false' ? [first] : []),
-      ...(acl.permission === 'DENY' ? ['It overrides every ACL that allows the same operation.'] : []),
+      ...(acl.permission === 'DENY' ? ['This ACL overrides every ACL that allows the same operation.'] : []),
     ],
     command: commandOf(context, 'add', acl),
     execute: () => admin.createAcls([acl], CHANGING),

@@ -67,7 +67,7 @@ export async function moveCopies({ client, setup }: Context, { topic, partition,
     text: `The replicas of ${nameOf(move)} move from brokers ${now.replicas.join(', ')} to ${replicas.join(', ')}. Broker ${first} ${leader}.`,
     warnings: [
       ...(replicas.length < now.replicas.length
-        ? [`It keeps ${replicas.length} of its ${now.replicas.length} replicas, so it survives fewer failures.`]
+        ? [`The partition keeps ${replicas.length} of its ${now.replicas.length} replicas, so it survives fewer failures.`]
         : []),
       ...(down.length > 0 ? [`The move cannot finish while broker ${listed(down)} is down.`] : []),
     ],
@@ -82,9 +82,9 @@ export async function moveCopies({ client, setup }: Context, { topic, partition,
 export async function drainNode({ client, setup }: Context, { node }: RequestOf<'startNode'>): Promise<Plan> {
   const moves = await planDrain(client.admin, node)
   return {
-    text: `${counted(moves.length, 'partition')} ${verb(moves.length, 'moves its replica', 'move their replicas')} off broker ${node}. It is not stopped.`,
+    text: `${counted(moves.length, 'partition')} ${verb(moves.length, 'moves its replica', 'move their replicas')} off broker ${node}. The broker is not stopped.`,
     details: moves.map(move => `${nameOf(move)}: from ${move.from.join(', ')} to ${move.replicas.join(', ')}`),
-    warnings: moves.length === 0 ? [] : ['The records are copied at full speed. To limit that, use the command with --throttle.'],
+    warnings: moves.length === 0 ? [] : ['The records are copied at full speed. To limit the rate, run ottla node drain with --throttle.'],
     command: ottla(setup, 'node drain', { names: [String(node)], options: { '--execute': true } }),
     execute: () => beginAll(client.admin, moves),
   }
@@ -137,7 +137,7 @@ async function takeAway(context: Context, { action, node, text }: { action: Proc
         ? []
         : [`Partitions of ${listed(alone.map(({ name }) => name))} have no other replica in sync, and go offline.`]),
       ...demoted.map(
-        id => `Broker ${id} is demoted. Writes that need its replica then wait until it has caught up, and are as slow as it is.`,
+        id => `Broker ${id} is demoted. Writes that need its replica then wait until it has caught up, and are as slow as that broker.`,
       ),
       ...(context.setup.servedBy === node ? ['This console is served by that broker, and stops with it.'] : []),
     ],

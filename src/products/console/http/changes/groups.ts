@@ -56,7 +56,7 @@ async function resetBy(context: Context, plan: ResetPlan): Promise<Plan> {
     ...(unread > 0 ? [`gets its first offset in ${counted(unread, 'partition')}`] : []),
   ]
   const members = memberCount
-    ? [`${group} has ${counted(memberCount, 'member')}. Its offsets can be moved only while it has none: stop them first.`]
+    ? [`${group} has ${counted(memberCount, 'member')}. Its offsets can be moved only while it has none: stop the members first.`]
     : []
   const committer = await aboutCommitter(context, plan.group.groupId, moves)
   return {

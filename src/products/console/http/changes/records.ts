@@ -64,7 +64,9 @@ export async function resend(context: Context, request: RequestOf<'resend'>): Pr
   const stays = `The record at offset ${offset} of ${topic}-${partition} stays. Every group that reads ${toTopic} gets the new one.`
   const hasOtherKey = written.key !== null && !(record.key?.equals(written.key) ?? false)
   const isMisplaced = hasOtherKey && toTopic === topic && (await context.client.partitionsOf(topic)).length > 1
-  const misplaced = isMisplaced ? [`It stays in partition ${partition}, though other records with the new key may be in another one.`] : []
+  const misplaced = isMisplaced
+    ? [`The record stays in partition ${partition}, though other records with the new key may be in another partition.`]
+    : []
   const undoing = await whatItUndoes(context, written, toTopic === topic && !hasOtherKey ? offset : null)
   // A command of `ottla produce` would show the whole record, and the caller may have hidden some of it.
   return { ...plan, command: undefined, warnings: [...undoing, stays, ...misplaced, ...warnings] }
@@ -100,7 +102,7 @@ async function whatItUndoes({ env, client, signal }: Context, written: Written, 
   } finally {
     timer.cancel()
   }
-  const harm = offset === null && state === 'replaced' ? 'This record replaces the value that its key has there.' : UNDOING[state]
+  const harm = offset === null && state === 'replaced' ? 'This record replaces the current value of its key.' : UNDOING[state]
   return isCompacted && harm !== undefined ? [`Topic ${topic} is compacted. ${harm}`] : []
 }
 

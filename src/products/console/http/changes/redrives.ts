@@ -118,7 +118,7 @@ export async function sendBack({ env, client, setup, signal }: Context, { topic,
     details: kinds.map(({ count, error, origin }) => `${counted(count, 'record')} of ${origin}: ${plainText(error)}`),
     warnings: [
       ...warnings,
-      ...(selected === 0 ? [] : [`Every group that reads ${origins} gets them, including groups in which they did not fail.`]),
+      ...(selected === 0 ? [] : [`Every group that reads ${origins} gets these records, including groups in which they did not fail.`]),
       ...(alreadySent === 0 ? [] : [`Sent back before, and left out: ${counted(alreadySent, 'record')}.`]),
       ...unsendable.map(({ reason, count }) => `${counted(count, 'record')} cannot be sent: ${reason}`),
     ],

@@ -48,7 +48,7 @@ export async function createTopic({ client, setup, env }: Context, request: Requ
 export async function addPartitions({ client, setup }: Context, { topic, partitions: count }: RequestOf<'addPartitions'>): Promise<Plan> {
   const { length } = await client.partitionsOf(topic)
   if (count <= length)
-    throw new OperationError('invalid', `Topic ${topic} has ${counted(length, 'partition')}. Their number can only be raised.`)
+    throw new OperationError('invalid', `Topic ${topic} has ${counted(length, 'partition')}. The partition count can only be raised.`)
   await client.admin.createPartitions([{ name: topic, count }], { validateOnly: true })
   return {
     text: `Topic ${topic} grows from ${length} to ${count} partitions.`,

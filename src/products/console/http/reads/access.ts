@@ -49,7 +49,7 @@ export async function listAcls({ client }: Context, request: PageRequest): Promi
 export async function aclsOf(admin: Admin, filter: AclFilter = {}): Promise<readonly ClientAcl[]> {
   const acls = await admin.describeAcls(filter).catch(unless('unsupported'))
   if (acls !== undefined) return acls
-  const advice = 'To use ACLs, start them with the settings authorizer.class.name and super.users.'
+  const advice = 'To use ACLs, start the brokers with the settings authorizer.class.name and super.users.'
   throw new OperationError('unsupported', `The brokers have no authorizer, so every client may do everything. ${advice}`)
 }
 
@@ -142,7 +142,8 @@ export function decideAccess(
   }
   // The ACL that forbids it is one that wins against an ACL that allows everything.
   const rule = acls.find(acl => !allows([acl, { ...acl, principal: codes.EVERYBODY, permission: 'ALLOW', operation: 'ALL', host: '*' }]))
-  const doubt = options === undefined ? ' The broker does not show super.users and allow.everyone.if.no.acl.found, which may allow it.' : ''
+  const doubt =
+    options === undefined ? ' The broker does not show super.users and allow.everyone.if.no.acl.found, which may allow the operation.' : ''
   return answer(false, `${rule === undefined ? ', because no ACL allows it.' : `, by this ACL: ${aclRow(rule).sentence}`}${doubt}`, rule)
 }
 

@@ -63,7 +63,7 @@ export async function addSchema(context: Context, request: RequestOf<'addSchema'
   if (!isCompatible) throw new OperationError('refused', [`The schema is not compatible with subject ${subject}.`, ...reasons].join(' '))
   const isNew = (await schemas.ask(`${path}/versions`).catch(unless('not-found'))) === undefined
   const beside =
-    "It is written to the topic _schemas. If Confluent's registry serves that topic, use `ottla console --schema-registry URL`."
+    "The schema is written to the topic _schemas. If Confluent's registry serves that topic, use `ottla console --schema-registry URL`."
   return {
     text: isNew
       ? `Subject ${subject} is created with this schema.`

@@ -7,9 +7,10 @@ export function arrayReasons(comparison: Comparison, facts: ValueConstraints, re
   const { place, minItems = 0, maxItems = Number.POSITIVE_INFINITY } = reader
   const reasons: string[] = []
   if (facts.minItems < minItems) reasons.push(`${place}/minItems: arrays could have ${facts.minItems} items, and now need ${minItems}.`)
-  if (facts.maxItems > maxItems) reasons.push(`${place}/maxItems: arrays could have more than ${maxItems} items.`)
+  if (facts.maxItems > maxItems)
+    reasons.push(`${place}/maxItems: arrays could have more than ${maxItems} items, which is no longer allowed.`)
   if (reader.uniqueItems && facts.maxItems > 1 && !facts.schemas.some(({ uniqueItems }) => uniqueItems))
-    reasons.push(`${place}/uniqueItems: arrays could have an item twice.`)
+    reasons.push(`${place}/uniqueItems: arrays could have an item twice, which is no longer allowed.`)
   reasons.push(...itemReasons(comparison, facts, reader), ...containsReasons(comparison, facts, reader))
   return reasons
 }
@@ -25,7 +26,7 @@ function itemReasons(comparison: Comparison, facts: ValueConstraints, reader: Sc
     if (expected === undefined) continue
     if (expected.isNever) {
       const isLonger = comparison.reasons(itemsOf(facts, index), expected).length > 0
-      if (isLonger) reasons.push(`${reader.place}: arrays could have more than ${index} items.`)
+      if (isLonger) reasons.push(`${reader.place}: arrays could have more than ${index} items, which is no longer allowed.`)
       break
     }
     reasons.push(...comparison.reasons(itemsOf(facts, index), expected))

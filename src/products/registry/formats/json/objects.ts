@@ -12,8 +12,9 @@ export function objectReasons(comparison: Comparison, facts: ValueConstraints, r
     if (!facts.required.has(name) && !hasDefault) reasons.push(`${place}: the property "${name}" is required now, and has no default.`)
   }
   if (facts.minProperties < minProperties)
-    reasons.push(`${place}/minProperties: objects could have fewer than ${minProperties} properties.`)
-  if (facts.maxProperties > maxProperties) reasons.push(`${place}/maxProperties: objects could have more than ${maxProperties} properties.`)
+    reasons.push(`${place}/minProperties: objects could have fewer than ${minProperties} properties, which is no longer allowed.`)
+  if (facts.maxProperties > maxProperties)
+    reasons.push(`${place}/maxProperties: objects could have more than ${maxProperties} properties, which is no longer allowed.`)
   reasons.push(
     ...namedReasons(comparison, facts, reader),
     ...otherReasons(comparison, facts, reader),

@@ -95,7 +95,7 @@ function Listing({ selection, from, isCovered, onRestart }: RowsProps & { onRest
         )}
         {list.rest === 'dropped' && (
           <>
-            <span class="quiet">Older records have made way for new ones.</span>
+            <span class="quiet">Older records were removed from this list to show new ones.</span>
             <Button
               onClick={() => {
                 setPaused(true)
@@ -143,7 +143,7 @@ function progressOf(list: ListState, { isFiltered, isForwards }: Kind): string {
 }
 
 function NoRecords({ isFiltered, isForwards }: Kind): VNode {
-  const later = isForwards ? 'Choose an earlier start, or none.' : 'New ones appear here as they are written.'
+  const later = isForwards ? 'Choose an earlier start, or none.' : 'New records appear here as they are written.'
   if (isFiltered) return <Empty title="No record matches the filter.">{later}</Empty>
   return <Empty title="There is no record to show.">A record has a value, and may have a key and headers. {later}</Empty>
 }

@@ -112,7 +112,7 @@ function Troubles({ details: { topic, causes, transactions } }: { readonly detai
             <a href={below('/transactions')}>
               {names.length === 1 ? 'transaction' : 'transactions'} {names.join(', ')}
             </a>
-            . They are listed here, and reach consumers with read_committed, when it ends.
+            . They are listed here, and reach consumers with read_committed, when the transaction ends.
           </p>
         </Notice>
       )}
