@@ -11,12 +11,12 @@ export const FULL_CAUSES: Readonly<Record<string, { readonly cause: string; read
     advice: 'Let the groups read and commit, delete groups or records that nobody needs, or raise --max-disk.',
   },
   unknown: {
-    cause: 'a coordinator or leader does not respond, so the broker cannot tell which records have been read',
+    cause: 'a coordinator or leader does not respond, so the broker cannot tell which records are consumed and may be deleted',
     advice: 'Start the brokers that are down, and upgrade those that run 0.2.0.',
   },
   kept: {
     cause: "the data directory holds mostly compacted topics, internal topics and the node's own files",
-    advice: 'Delete topics, empty logs/set-aside, or raise --max-disk.',
+    advice: 'Delete topics or the files in logs/set-aside, or raise --max-disk.',
   },
   transaction: {
     cause: 'an open transaction prevents the deletion of all records after its first offset',

@@ -3,11 +3,11 @@
 // - timestamps below zero have a meaning of their own: -1 latest (the high watermark), -2 earliest, -3 (v7) the record with the largest
 //   timestamp, -4 (v8) earliest on local disk, -5 (v9) latest tiered, -6 (v11) earliest not tiered yet. All but -3 return timestamp -1
 // - replica id -2, for tools: a follower responds too, and latest is the end of this broker's own log. Other ids count as a consumer's.
-//   Without a leader, latest comes with the epoch of the last record: tools compare replicas by this epoch and offset before an unclean
-//   election
+//   If the partition has no leader, the response also has the epoch of the last record. Tools compare replicas by this epoch and offset
+//   before an unclean election
 // - a search by time that waits too long for remote records: REQUEST_TIMED_OUT. KIP-1075
 // - nothing found: offset -1 without an error
-// - just after an election the high watermark may be lower than an earlier leader acknowledged: OFFSET_NOT_AVAILABLE (below v5:
+// - just after an election the high watermark may be below the previous leader's: OFFSET_NOT_AVAILABLE (below v5:
 //   LEADER_NOT_AVAILABLE)
 // - a leader that may have been replaced returns NOT_LEADER_OR_FOLLOWER in place of the latest offset or "nothing found". Some clients
 //   reset their position if it is beyond the latest offset (src/broker/leadership-proof.ts)

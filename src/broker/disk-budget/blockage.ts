@@ -9,8 +9,8 @@ import { readEndOffset } from './unread.ts'
 export interface Blockage<L> {
   readonly cause: FullCause
   /**
-   * The log with the most bytes that `cause` keeps from deletion. `offset` is the end of the oversized segment or of the aborted records,
-   * or the start of the open transaction.
+   * The log in which the most bytes cannot be deleted for this cause. `offset` locates the obstacle: the start of an open transaction,
+   * the end of aborted records, or the end of a segment that is too large.
    */
   readonly at?: { readonly log: L; readonly offset: number }
 }

@@ -54,7 +54,7 @@ export class DiskBudget {
   readonly #droppedTo = new WeakMap<PartitionLog, number>()
   /** The log cleaner. Undefined until the broker has finished starting. */
   #cleaner: CompactionTask | undefined
-  /** The plan of the latest round. Undefined before the first round. */
+  /** The latest decision on which segments to delete to stay within the budget. Undefined before the first one. */
   #plan: Plan<LocalLog> | undefined
   /** Bytes that this node has appended to its logs since `#plan` was computed. */
   #appendedBytes = 0

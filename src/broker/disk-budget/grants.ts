@@ -83,8 +83,8 @@ export class Grants implements AppendBudget {
   }
 
   /**
-   * Resolves when a node changes how many bytes this broker may append (its "grant"), or at the deadline `dueMs`.
-   * After the deadline, a call makes the used-up grants refuse writes until they are renewed. Waiting produce requests then fail.
+   * Each node with a disk budget grants this leader some bytes to append. Resolves when a grant changes, or at the deadline `dueMs`.
+   * If the deadline has passed, produce requests that need a used-up grant fail from now on, until that grant is renewed.
    */
   async changed(dueMs: number): Promise<void> {
     const waitMs = dueMs - this.#clock.now()

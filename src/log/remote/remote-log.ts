@@ -114,7 +114,7 @@ export class RemoteLog {
     if (last === undefined) return
     try {
       if (last.key !== this.#stable?.key) this.#stable = { key: last.key, offset: (await this.describe(last)).stableOffset }
-      // After a truncation the remote segments may end earlier than before. Move back, so that the segments uploaded next are verified.
+      // After a truncation the remote segments may end earlier. Lower the offset, or the loop below would skip the next uploads.
       this.#verifiedOffset = Math.min(this.#verifiedOffset, last.endOffset)
       for (const segment of this.segments.filter(
         ({ endOffset }) => endOffset > Math.max(this.#verifiedOffset, this.log.localStartOffset),

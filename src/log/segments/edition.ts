@@ -31,7 +31,10 @@ const RANDOM_BYTES = 6
 /** Maximum length of `Edition.earlier`. Producer snapshots from before that many truncations are ignored, and rebuilt from the log. */
 const MAX_EARLIER = 8
 
-/** Creates the edition that follows a truncation. @param after  the old edition and the new log end offset; undefined if no record stays */
+/**
+ * Creates a new edition (version id) for a log's files after a truncation, so that cached data about the removed records is not used.
+ * @param after  the old edition and the new log end offset; undefined if no record stays
+ */
 export function newHistory(random: Random, after?: { readonly edition: Edition; readonly keptEndOffset: number }): Edition {
   const history = 1 + random.bytes(RANDOM_BYTES).readUIntBE(0, RANDOM_BYTES)
   if (after === undefined) return { history, rewrites: 0, earlier: [] }

@@ -118,8 +118,8 @@ export interface EpochWrites {
 }
 
 /**
- * State of the stored flag `loose`. The flag says that this log acknowledges unflushed records, so that a power cut may lose acknowledged
- * records. ackable.ts has the rules.
+ * State of the stored flag `loose`. The flag says that this log acknowledges unflushed records, which a power cut may lose.
+ * ackable.ts has the rules.
  */
 export interface LooseMark {
   /** True if flush.messages is not 1. The log then acknowledges unflushed records, once it has durably recorded that it does so. */

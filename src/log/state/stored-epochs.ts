@@ -6,8 +6,8 @@ import { failLog } from './failure.ts'
 import type { LogState } from './state.ts'
 
 /**
- * Records the start offset of `epoch`, if it is a new leader epoch. If the log ends at 10 and the epoch's first batch starts at 25, after a
- * compaction gap, the epoch starts at 25. But a log's very first epoch starts at 10, because no earlier epoch covers the gap.
+ * Records the start offset of `epoch`, if it is a new leader epoch. Example: the log ends at 10, and after a compaction gap the epoch's
+ * first batch starts at 25. The epoch then starts at 25, or at 10 if the log has no earlier epoch that could cover the gap.
  */
 export function noteEpoch(log: LogState, epoch: number, baseOffset: number): void {
   const { latestEpoch } = log.epochs

@@ -218,7 +218,7 @@ function whyNotLocalRetention(config: Config, layers: ConfigLayers, unit: 'ms' |
   const invalid = `Invalid value ${local} for configuration local.retention.${unit}`
   if (total >= 0 && (local < 0 || local > total)) return `${invalid}: it must not be more than retention.${unit}, which is ${total}`
   if (!topicValue(config, layers, 'remote.log.copy.disable')) return undefined
-  return `${invalid}: with remote.log.copy.disable local segments are not deleted early, so it must be -2 or equal retention.${unit} (${total})`
+  return `${invalid}: with remote.log.copy.disable=true, local segments are not deleted early. The value must be -2 or equal retention.${unit} (${total})`
 }
 
 /** Kafka reads these only at its start. If they were stored, an operator could believe that they protect the traffic between nodes. */

@@ -145,7 +145,7 @@ export function epochsOfSnapshot(
   return stored.length > 0 ? stored : [{ epoch: snapshot.epoch, startOffset: snapshot.endOffset - 1, mark: 0 }]
 }
 
-/** True if this node's history matches the current leader's, false if they conflict; undefined until they have been compared. */
+/** True if the epochs of this node's log match those of the leader's log, false if they conflict; undefined until they are compared. */
 export function isLeadersHistory({ history: { compared }, epoch, leaderId }: RaftState): boolean | undefined {
   return compared?.epoch === epoch && compared.leaderId === leaderId ? compared.isSame : undefined
 }

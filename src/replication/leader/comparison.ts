@@ -19,8 +19,8 @@ export class LogComparison {
    */
   #hadRole = false
   /**
-   * True if the log had records when it was opened. An empty log is not suspected of data loss unless the partition has an ELR, because it
-   * may belong to a new partition whose first leader died early.
+   * True if the log had records when it was opened. An empty log may belong to a new partition whose first leader died early.
+   * So an empty log is suspected of data loss only if the partition has an ELR.
    */
   readonly #hadRecords: boolean
   /** True if the log may have lost its newest records, and has not been compared with another replica's log since. */
