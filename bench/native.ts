@@ -1,15 +1,15 @@
 // The client for latency and reads:
 // a small C program with librdkafka, compiled when it is first needed, so that the same client measures both brokers.
 import { execFile } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, renameSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { delimiter, join, parse } from 'node:path'
+import { existsSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { ROOT } from '../build/root.ts'
+import { compileC, compiledPath } from '../test/harness/install.ts'
 import { localKafka } from './peers.ts'
 
 const exec = promisify(execFile)
+const SOURCES = join(ROOT, 'bench/native')
 
 export interface LatencyFigures {
   /** All in microseconds. */
@@ -73,45 +73,16 @@ export class Probe {
   }
 }
 
-/**
- * Compiles a file in native/, unless its text was compiled before. @returns the path of the result
- * @throws Error that says what to install if that is impossible
- */
-export async function compiled(file: string, options: readonly string[] = []): Promise<string> {
-  const { source, binary } = pathsOf(file)
-  if (existsSync(binary)) return binary
-  const unfinished = `${binary}.${process.pid}`
-  const compile = () => exec('gcc', ['-O2', '-o', unfinished, source, ...options])
-  try {
-    await compile().catch(() => installLibrary().then(compile))
-  } catch (cause) {
-    throw new Error(`${file} cannot be compiled: it needs gcc and librdkafka (on Debian: apt-get install gcc libc6-dev librdkafka-dev)`, {
-      cause,
-    })
-  }
-  renameSync(unfinished, binary)
-  return binary
-}
+/** Compiles a C file in native/. @returns the path of the result */
+export const compiled = (file: string, options: readonly string[] = []): Promise<string> => compileC(join(SOURCES, file), options)
 
 /** Compiles a class in native/ once, for cells that start it often. @returns its command line, which spends little CPU time on compiling */
 export async function javaCommand(name: string): Promise<string[]> {
-  const { source, binary } = pathsOf(`${name}.java`)
+  const source = join(SOURCES, `${name}.java`)
+  const binary = compiledPath(source)
   const { javaOptions } = await localKafka()
   const jars = javaOptions[javaOptions.indexOf('-cp') + 1]!
   if (!existsSync(join(binary, `${name}.class`))) await exec('javac', ['-proc:none', '-cp', jars, '-d', binary, source])
   const options = javaOptions.map(option => (option === jars ? `${binary}${delimiter}${jars}` : option))
   return ['java', '-Xmx512m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', ...options, name]
-}
-
-function pathsOf(file: string): { readonly source: string; readonly binary: string } {
-  const source = join(ROOT, 'bench', 'native', file)
-  const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12)
-  return { source, binary: join(tmpdir(), `ottla-bench-${parse(file).name}-${hash}`) }
-}
-
-/** Installs librdkafka. Works only as root on Debian, such as on a CI machine. */
-async function installLibrary(): Promise<void> {
-  const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' }
-  await exec('apt-get', ['update', '-qq'], { env })
-  await exec('apt-get', ['install', '-y', '-qq', '--no-install-recommends', 'gcc', 'libc6-dev', 'librdkafka-dev'], { env })
 }

@@ -1,11 +1,15 @@
 // The two brokers that are compared: Ottla, started by its command line, and Apache Kafka, started from its jars.
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { accepts, LocalKafka } from '../test/harness/apache-kafka.ts'
-import { type Broker, CLI, startBroker } from '../test/harness/broker.ts'
+import { LocalKafka } from '../test/harness/apache-kafka.ts'
+import { type Broker, CLI, cliOf, localClusterPids, ottla, settingFlags, startBroker } from '../test/harness/broker.ts'
+import { Cluster } from '../test/harness/cluster.ts'
+import { until, type Watched } from '../test/harness/until.ts'
 import { KAFKA_VERSION, type PeerName } from './results.ts'
 
 const exec = promisify(execFile)
@@ -83,11 +87,11 @@ interface OttlaOptions {
 
 export async function startOttla(settings: readonly string[] = [], nodeCount = 1, { port = 0, build }: OttlaOptions = {}): Promise<Peer> {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
-  const cli = build === undefined ? CLI : join(build, 'dist', 'bin', 'ottla.js')
+  const cli = build === undefined ? CLI : cliOf(build)
   const nodes = nodeCount === 1 ? [] : ['-n', String(nodeCount)]
-  const args = [...nodes, '--port', String(port), '--data', dataDirectory, ...settings.flatMap(setting => ['-X', setting])]
-  const pids = () => (nodeCount === 1 ? [broker.pid] : clusterPids(dataDirectory))
-  const node = (action: string, id: number) => exec(process.execPath, [cli, 'node', action, String(id), '--data', dataDirectory])
+  const args = [...nodes, '--port', String(port), '--data', dataDirectory, ...settingFlags(settings)]
+  const pids = () => (nodeCount === 1 ? [broker.pid] : localClusterPids(dataDirectory))
+  const node = (action: string, id: number) => ottla(['node', action, String(id), '--data', dataDirectory], { cli })
   let broker: Broker = await startBroker(args, undefined, { cli, env: BROKER_ENV })
   const stop = stoppedAtEnd(Promise.resolve(), async () => {
     await broker.stop()
@@ -116,12 +120,6 @@ export async function startOttla(settings: readonly string[] = [], nodeCount = 1
   }
 }
 
-/** Reads the process ids from the file that the parent of the nodes keeps. */
-function clusterPids(dataDirectory: string): number[] {
-  const { nodes } = JSON.parse(readFileSync(join(dataDirectory, 'cluster.json'), 'utf8')) as { nodes: { pid?: number }[] }
-  return nodes.flatMap(({ pid }) => (pid === undefined ? [] : [pid]))
-}
-
 let installed: Promise<LocalKafka> | undefined
 
 /**
@@ -138,24 +136,31 @@ export async function runJava(program: string, args: readonly string[]): Promise
 }
 
 export async function startKafka(settings: readonly string[] = [], nodeCount = 1): Promise<Peer> {
-  const cluster = await (await localKafka()).start(nodeCount, settings)
-  const ids = cluster.nodeIds
+  const cluster = await Cluster.start({ kafka: await localKafka(), brokers: nodeCount, settings })
+  const { ids } = cluster
+  const untilListening = (id: number) => listening(Number(cluster.address(id).split(':')[1]), [cluster.node(id)])
+  const startNode = (id: number) => {
+    cluster.start(id)
+    return untilListening(id)
+  }
+  const stop = () => cluster[Symbol.asyncDispose]()
+  await Promise.all(ids.map(untilListening)).catch(error => stop().then(() => Promise.reject(error)))
   return {
     name: 'kafka',
     bootstrap: cluster.bootstrap,
     get pid() {
-      return cluster.pid(1)
+      return cluster.node(1).pid
     },
     get pids() {
-      return ids.map(id => cluster.pid(id))
+      return ids.map(id => cluster.node(id).pid)
     },
-    dataDirectory: nodeCount === 1 ? cluster.dataDirectory(1) : cluster.directory,
+    dataDirectory: nodeCount === 1 ? cluster.dataDirectory(1) : cluster.folder,
     // The next measurement may depend on an orderly stop. But in a cluster, the last nodes have no other node to hand over to.
-    halt: async () => void (await Promise.all(ids.map(id => cluster.stopNode(id, nodeCount === 1 ? 90_000 : 5000)))),
-    start: () => cluster.startNodes(ids),
-    haltNode: id => cluster.stopNode(id, 90_000),
-    startNode: id => cluster.startNodes([id]),
-    stop: () => cluster.close(),
+    halt: async () => void (await Promise.all(ids.map(id => cluster.stop(id, nodeCount === 1 ? 90_000 : 5000)))),
+    start: async () => void (await Promise.all(ids.map(startNode))),
+    haltNode: id => cluster.stop(id, 90_000),
+    startNode,
+    stop,
   }
 }
 
@@ -185,13 +190,12 @@ function isRunning(pid: number): boolean {
 }
 
 /** Resolves when the port accepts a connection. Tries every 2 ms. */
-export async function listening(port: number): Promise<void> {
-  const deadline = performance.now() + 120_000
-  while (performance.now() < deadline) {
-    if (await accepts(port)) return
-    await pause(2)
+export async function listening(port: number, running: readonly Watched[] = []): Promise<void> {
+  const accepts = () => {
+    const socket = connect({ host: '127.0.0.1', port })
+    return once(socket, 'connect').finally(() => socket.destroy())
   }
-  throw new Error(`nothing listens on port ${port} after 120 s`)
+  await until(`port ${port} accepts connections`, accepts, { timeoutMs: 180_000, everyMs: 2, running })
 }
 
 export function pause(ms: number): Promise<void> {

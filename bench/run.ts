@@ -4,7 +4,6 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ROOT } from '../build/root.ts'
-import { killLeftovers } from '../test/harness/process.ts'
 import { Bench } from './bench.ts'
 import { CELLS } from './cells.ts'
 import { fastestTable } from './fastest/table.ts'
@@ -137,7 +136,6 @@ function print(figures: readonly Figure[]): void {
   else if (isSaved) say('Saved in bench/results/.')
 }
 
-process.once('exit', killLeftovers)
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void stopAll().finally(() => process.exit(130)))
 
 const failures = values['report-only'] ? [] : await measure()

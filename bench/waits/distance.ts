@@ -1,10 +1,12 @@
 // Nodes far apart: three nodes of Ottla with a round trip of 2, 30 or 150 ms between them, or one node 150 ms from two near ones.
 // The links lose nothing and have no limit of bandwidth. The producer is near to all nodes, so the figures show only the cluster's part.
 // It is not idempotent: librdkafka would then wait for each batch of a partition before it sends the next.
+
+import type { Cluster } from '../../test/harness/cluster.ts'
+import { Network } from '../../test/harness/network.ts'
 import type { Bench } from '../bench.ts'
 import { pause } from '../peers.ts'
-import { HostedCluster, VOTERS } from './hosted-cluster.ts'
-import { Hosts } from './hosts.ts'
+import { BROKERS, eventsOf, startCluster } from './hosted-cluster.ts'
 import { type Period, percentile, period, producing } from './load.ts'
 
 /** The round trip of each node to the others. The fourth node joins later. */
@@ -26,7 +28,7 @@ const UPSETS = ['became metadata leader', 'fenced broker', 'proposed an in-sync 
 type Note = (figure: string, value: number) => void
 
 export async function benchDistance(bench: Bench): Promise<void> {
-  const whyNot = await Hosts.whyNot(hosts => hosts.setApart([2, 2]))
+  const whyNot = await Network.whyNot(network => network.setApart([2, 2]))
   if (whyNot !== undefined) return bench.say(`left out, because it needs root, iproute2 and /dev/net/tun: ${whyNot}`)
   for (let round = 0; round < bench.rounds(1); round++) {
     for (const { id, roundTripsMs } of DISTANCES) {
@@ -35,24 +37,22 @@ export async function benchDistance(bench: Bench): Promise<void> {
           bench.results.add(`distance.${id}.${figure}`, peer, value)
           bench.say(`${id}, ${peer}: ${figure} ${value.toFixed(1)}`)
         }
-        await Hosts.with(JOINER, async hosts => {
-          await hosts.setApart(roundTripsMs)
-          const startedMs = Date.now()
-          await HostedCluster.with(bench, hosts, { peer }, async cluster => {
-            note('form', (await whenStarted(cluster, VOTERS)) - startedMs)
-            await measure(cluster, { periodMs: bench.quick ? 4000 : 15_000, note })
-          })
-        })
+        using network = await Network.open(JOINER)
+        await network.setApart(roundTripsMs)
+        const startedMs = Date.now()
+        await using cluster = await startCluster(bench, peer, { network, spares: 1 })
+        note('form', (await whenStarted(cluster, BROKERS)) - startedMs)
+        await measure(cluster, { periodMs: bench.quick ? 4000 : 15_000, note })
       }
     }
   }
 }
 
-export async function measure(cluster: HostedCluster, { periodMs, note }: { periodMs: number; note: Note }): Promise<void> {
+export async function measure(cluster: Cluster, { periodMs, note }: { periodMs: number; note: Note }): Promise<void> {
   const steady = { pace: 'steady', topic: 'steady', partitionCount: PARTITIONS, isIdempotent: false } as const
   await cluster.createTopic(steady.topic, PARTITIONS)
-  await cluster.whenInSync(steady.topic)
-  const upsets = () => VOTERS.flatMap(id => cluster.events(id)).filter(({ event }) => UPSETS.includes(event)).length
+  await cluster.untilInSync()
+  const upsets = () => BROKERS.flatMap(id => eventsOf(cluster, id)).filter(({ event }) => UPSETS.includes(event)).length
   const before = upsets()
   await pause(periodMs)
   const [waits, calm] = await producing(cluster, steady, () => settledPeriod(periodMs))
@@ -63,21 +63,21 @@ export async function measure(cluster: HostedCluster, { periodMs, note }: { peri
   note('upsets', upsets() - before)
 
   const joiningMs = Date.now()
-  await cluster.startNode(JOINER)
+  cluster.start(JOINER)
   note('join', (await whenStarted(cluster, [JOINER])) - joiningMs)
 
   const controller = await cluster.controller()
   const [gaps, failover] = await producing(cluster, steady, async () => {
     await pause(1000)
     const killed = period(5000)
-    cluster.signal(controller, 'SIGKILL')
+    void cluster.kill(controller)
     return killed
   })
   note('failover', percentile(gaps, failover, 1))
 }
 
 /** @returns MB/s that were acknowledged */
-async function throughput(cluster: HostedCluster, o: { partitionCount: number; periodMs: number }): Promise<number> {
+async function throughput(cluster: Cluster, o: { partitionCount: number; periodMs: number }): Promise<number> {
   const load = { pace: 'full', topic: `full-${o.partitionCount}`, partitionCount: o.partitionCount, isIdempotent: false } as const
   await cluster.createTopic(load.topic, load.partitionCount)
   const [waits, { fromMs, toMs }] = await producing(cluster, load, () => settledPeriod(o.periodMs))
@@ -92,8 +92,8 @@ async function settledPeriod(ms: number): Promise<Period> {
 }
 
 /** @returns the wall time at which the last of these nodes was ready for clients */
-export async function whenStarted(cluster: HostedCluster, ids: readonly number[]): Promise<number> {
-  const times = () => ids.map(id => Date.parse(cluster.events(id).find(({ event }) => event === 'started node')?.time ?? ''))
+export async function whenStarted(cluster: Cluster, ids: readonly number[]): Promise<number> {
+  const times = () => ids.map(id => Date.parse(eventsOf(cluster, id).find(({ event }) => event === 'started node')?.time ?? ''))
   await cluster.until(`nodes ${ids.join()} have started`, async () => times().every(Number.isFinite))
   return Math.max(...times())
 }

@@ -1,16 +1,23 @@
 // The rounds of the cells in faults.ts. Each has a new cluster with default settings, and both clients write at the same time.
 // The figure is a client's longest wait. A round ends when writes flow again, or 60 s after the fault. Then the fault ends too, and all
 // records are read: a cell fails if one is lost or duplicated. The nodes' logs are kept if a round fails or misses its goal.
+
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Kafka } from '../../src/index.ts'
+import { CLI } from '../../test/harness/broker.ts'
+import type { Cluster } from '../../test/harness/cluster.ts'
+import { Network } from '../../test/harness/network.ts'
+import { readLogs } from '../../test/harness/topics.ts'
 import type { Bench } from '../bench.ts'
-import { compiled } from '../native.ts'
 import { pause } from '../peers.ts'
 import type { PeerName } from '../results.ts'
 import { rowOf } from '../rows.ts'
-import { HostedCluster, SEPARATE_CONTROLLER, VOTERS } from './hosted-cluster.ts'
-import { Hosts } from './hosts.ts'
+import { BROKERS, describeGroup, startCluster, untilBalanced } from './hosted-cluster.ts'
 import { nowMs } from './load.ts'
 import { Writers, type Writing } from './writers.ts'
-import { CLIENT_NAMES, harmedRecords, longestWaitMs, lostCommits, type Write } from './writes.ts'
+import { CLIENT_NAMES, harmedRecords, longestWaitMs, lostCommits, type Stored, type Write } from './writes.ts'
 
 export const TOPIC = 'orders'
 const ROUNDS = 5
@@ -18,6 +25,7 @@ const LIMIT_MS = 60_000
 const QUICK_LIMIT_MS = 15_000
 /** The clients write on for this time after the fault has ended, so a flush or a packet that comes late meets new records. */
 const HEALED_MS = 500
+const SEPARATE_CONTROLLER = 4
 /** The nodes of a mixed cluster that run this build, round by round. */
 const UPGRADED = [[3], [1, 2, SEPARATE_CONTROLLER], [2, 3, SEPARATE_CONTROLLER], [1]]
 
@@ -25,7 +33,7 @@ export interface FaultCell {
   readonly hasSeparateController?: true
   readonly isWithoutKafka?: true
   /** Gets a cluster with `TOPIC`, which has a partition for each broker. */
-  prepare(cluster: HostedCluster, bench: Bench): Promise<Plan>
+  prepare(cluster: Cluster, bench: Bench): Promise<Plan>
 }
 
 interface Plan {
@@ -43,39 +51,44 @@ export interface Struck {
 }
 
 export async function benchFault(bench: Bench, name: string, cell: FaultCell): Promise<void> {
-  const whyNot = await Hosts.whyNot(hosts => hosts.cut(1, [2]))
+  const whyNot = await Network.whyNot(network => network.cut(1, [2]))
   if (whyNot !== undefined) return bench.say(`left out, because it needs root, iproute2 and nftables: ${whyNot}`)
-  const slowDisk = await compiled('slow-disk.c', ['-shared', '-fPIC', '-ldl'])
-  const { hasSeparateController = false } = cell
+  const controllers = cell.hasSeparateController ? 1 : 0
   for (let round = 0; round < bench.rounds(ROUNDS); round++) {
     const takesPart = (peer: PeerName) => peer !== 'kafka' || (round === 0 && !cell.isWithoutKafka)
     for (const peer of bench.peerNames.filter(takesPart)) {
-      await Hosts.with(hasSeparateController ? SEPARATE_CONTROLLER : VOTERS.length, hosts =>
-        HostedCluster.with(bench, hosts, { peer, slowDisk, hasSeparateController }, cluster =>
-          playRound(bench, cluster, { name, cell, round }).catch((cause: Error) => {
-            throw new Error(`${peer}: ${cause.message} (logs: ${cluster.keepLogs()})`, { cause })
-          }),
-        ),
-      )
+      using network = await Network.open(BROKERS.length + controllers)
+      await using cluster = await startCluster(bench, peer, { network, controllers, hasDiskFaults: true })
+      await playRound(bench, peer, cluster, { name, cell, round }).catch((cause: Error) => {
+        throw new Error(`${peer}: ${cause.message} (logs: ${keepLogs(cluster)})`, { cause })
+      })
     }
   }
 }
 
-async function playRound(bench: Bench, cluster: HostedCluster, o: { name: string; cell: FaultCell; round: number }): Promise<void> {
-  const { peer } = cluster
-  await cluster.createTopic(TOPIC, VOTERS.length)
-  const upgraded = peer === 'mixed' ? UPGRADED[o.round % UPGRADED.length]!.filter(id => cluster.nodeIds.includes(id)) : []
-  for (const id of upgraded) await cluster.upgrade(id)
+async function playRound(
+  bench: Bench,
+  peer: PeerName,
+  cluster: Cluster,
+  o: { name: string; cell: FaultCell; round: number },
+): Promise<void> {
+  await cluster.createTopic(TOPIC, BROKERS.length)
+  const upgraded = peer === 'mixed' ? UPGRADED[o.round % UPGRADED.length]!.filter(id => cluster.ids.includes(id)) : []
+  for (const id of upgraded) {
+    await untilBalanced(cluster)
+    await cluster.stop(id)
+    cluster.start(id, CLI)
+  }
   const { figures, what } = await measure(cluster, await o.cell.prepare(cluster, bench), bench.quick ? QUICK_LIMIT_MS : LIMIT_MS)
   for (const [figure, value] of figures) bench.results.add(`${o.name}.${figure}`, peer, value)
   const misses = peer === 'ottla' && figures.some(([figure, value]) => value > (rowOf(`${o.name}.${figure}`).limit ?? value))
   const who = peer === 'mixed' ? `mixed (this build on ${upgraded.join()})` : peer
-  bench.say(`round ${o.round + 1}, ${who}: ${shown(figures)}; ${what}${misses ? `; misses its goal (logs: ${cluster.keepLogs()})` : ''}`)
+  bench.say(`round ${o.round + 1}, ${who}: ${shown(figures)}; ${what}${misses ? `; misses its goal (logs: ${keepLogs(cluster)})` : ''}`)
 }
 
 const shown = (figures: readonly [string, number][]): string => figures.map(([name, value]) => `${name} ${Math.round(value)}`).join(', ')
 
-function measure(cluster: HostedCluster, plan: Plan, limitMs: number): Promise<{ figures: [string, number][]; what: string }> {
+function measure(cluster: Cluster, plan: Plan, limitMs: number): Promise<{ figures: [string, number][]; what: string }> {
   return Writers.with(cluster, plan.writing, async writers => {
     const waitsSince = (fromMs: number) =>
       CLIENT_NAMES.map((client): [string, number] => {
@@ -98,12 +111,28 @@ function measure(cluster: HostedCluster, plan: Plan, limitMs: number): Promise<{
 }
 
 /** @returns a summary for the line of progress */
-async function check(cluster: HostedCluster, { group, partitions }: Writing, writes: readonly Write[]): Promise<string> {
+async function check(cluster: Cluster, { group, partitions }: Writing, writes: readonly Write[]): Promise<string> {
   const harms =
     group === undefined
-      ? harmedRecords(writes, await cluster.records(partitions))
-      : lostCommits(writes, (await cluster.group(group)).partitions)
+      ? harmedRecords(writes, await readRecords(cluster, partitions))
+      : lostCommits(writes, (await describeGroup(cluster, group)).partitions)
   if (harms.length > 0) throw new Error(`${harms.length} anomalies, such as ${harms.slice(0, 3).join('; ')}`)
   const errors = writes.flatMap(({ client, end }) => (end?.offset === undefined ? `${client}: ${end?.error ?? 'no response'}` : []))
   return [`${writes.length - errors.length} of ${writes.length} writes acknowledged, no anomaly`, ...new Set(errors)].join('; ')
+}
+
+/** The key of a record is its id. */
+function readRecords(cluster: Cluster, partitions: Writing['partitions']): Promise<Stored[]> {
+  return cluster.until('all records are read', async () => {
+    await using kafka = new Kafka({ bootstrapServers: cluster.bootstrap })
+    const logs = await readLogs(kafka, partitions)
+    return logs.flatMap(({ topic, partition, records }) => records.map(({ offset, key }) => ({ topic, partition, offset, id: key! })))
+  })
+}
+
+/** Copies the nodes' logs to a folder that stays. @returns its path */
+function keepLogs(cluster: Cluster): string {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-bench-logs-'))
+  for (const id of cluster.ids) writeFileSync(join(folder, `${id}.log`), cluster.log(id))
+  return folder
 }

@@ -1,11 +1,9 @@
-// A producer on the clients' host (../native/producer.c), and how long its records waited.
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { createInterface } from 'node:readline'
+// A producer (../native/producer.c), and how long its records waited.
+
+import type { Cluster } from '../../test/harness/cluster.ts'
+import { Child } from '../../test/harness/process.ts'
 import { compiled } from '../native.ts'
 import { pause } from '../peers.ts'
-import { BOOTSTRAP, type HostedCluster } from './hosted-cluster.ts'
-import { CLIENTS } from './hosts.ts'
 
 export interface Wait {
   /** On the clock of `nowMs`. */
@@ -46,28 +44,25 @@ export async function period(ms: number): Promise<Period> {
  * Produces while `work` runs, which begins at the first acknowledgement. Then waits until all records are acknowledged.
  * @returns the waits, and the result of `work`
  */
-export async function producing<T>(cluster: HostedCluster, load: Load, work: () => Promise<T>): Promise<[Wait[], T]> {
-  const args = [load.pace, BOOTSTRAP, load.topic, load.partitionCount, load.isIdempotent].map(String)
-  const command = [await compiled('producer.c', ['-lrdkafka']), ...args]
-  const child = spawn(...cluster.hosts.on(CLIENTS, command), { stdio: ['pipe', 'pipe', 'inherit'] })
-  const [waits, ended] = [[] as Wait[], once(child, 'close')]
-  const lines = createInterface({ input: child.stdout }).on('line', line => {
+export async function producing<T>(cluster: Cluster, load: Load, work: () => Promise<T>): Promise<[Wait[], T]> {
+  const args = [load.pace, cluster.bootstrap, load.topic, load.partitionCount, load.isIdempotent].map(String)
+  const waits: Wait[] = []
+  const onLine = (line: string, stream: string) => {
     const [sentMs, waitMs] = line.split(' ').map(Number) as [number, number]
-    waits.push({ sentMs, waitMs })
-  })
-  const kill = () => void child.kill('SIGKILL')
-  process.once('exit', kill)
+    if (stream === 'stdout') waits.push({ sentMs, waitMs })
+    return stream === 'stdout'
+  }
+  const child = new Child('the producer', { command: await compiled('producer.c', ['-lrdkafka']), args }, { onLine })
   try {
-    await Promise.race([once(lines, 'line'), ended])
+    await cluster.until('a record is acknowledged', () => waits.length > 0 || child.hasExited)
     const result = await work()
-    child.stdin.destroy()
-    const [exitCode] = await ended
-    if (exitCode === GAVE_UP.exitCode) throw new GaveUp(`${cluster.peer} did not acknowledge all records within ${GAVE_UP.afterMs} ms`)
-    if (exitCode !== 0) throw new Error(`the producer failed with ${cluster.peer}`)
+    child.stdin.end()
+    const exitCode = await child.exit
+    if (exitCode === GAVE_UP.exitCode) throw new GaveUp(`not all records were acknowledged within ${GAVE_UP.afterMs} ms`)
+    if (exitCode !== 0) throw new Error(String(child))
     return [waits, result]
   } finally {
-    process.off('exit', kill)
-    kill()
+    await child.kill()
   }
 }
 

@@ -1,14 +1,11 @@
-// Java's client (../native/Writer.java) and librdkafka (../native/writer.c), which write at the same time from the clients' host.
+// Java's client (../native/Writer.java) and librdkafka (../native/writer.c), which write at the same time.
 // Each reads lines `ID TOPIC PARTITION`, and writes a record with that id as its key, or commits the id as an offset.
 // It then prints `ID OFFSET`, or `ID ERROR`. A record has 2,000 bytes, so it needs a full packet.
-import { type ChildProcess, spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
 import type { PartitionName } from '../../src/products/chaos/judge/history.ts'
-import { lastLines } from '../../test/harness/process.ts'
+import type { Cluster } from '../../test/harness/cluster.ts'
+import { Child } from '../../test/harness/process.ts'
 import { compiled, javaCommand } from '../native.ts'
 import { pause } from '../peers.ts'
-import { BOOTSTRAP, type HostedCluster } from './hosted-cluster.ts'
-import { CLIENTS } from './hosts.ts'
 import { nowMs } from './load.ts'
 import { CLIENT_NAMES, type ClientName, isFlowing, type Write } from './writes.ts'
 
@@ -27,28 +24,27 @@ export class Writers {
   /** The index of a write is its id. */
   readonly writes: Write[] = []
   readonly #writing: Writing
-  readonly #children = new Map<ClientName, ChildProcess>()
+  readonly #children = new Map<ClientName, Child>()
   #timer: NodeJS.Timeout | undefined
-  #failure: Error | undefined
 
   private constructor(writing: Writing) {
     this.#writing = writing
   }
 
-  /** Runs `work` while both clients write. A client also exits when its input ends with this process. */
-  static async with<T>(cluster: HostedCluster, writing: Writing, work: (writers: Writers) => Promise<T>): Promise<T> {
+  /** Runs `work` while both clients write. */
+  static async with<T>(cluster: Cluster, writing: Writing, work: (writers: Writers) => Promise<T>): Promise<T> {
     const commands = { java: await javaCommand('Writer'), librdkafka: [await librdkafkaWriter()] }
-    const args = writing.group === undefined ? ['produce', BOOTSTRAP] : ['commit', BOOTSTRAP, writing.group]
+    const args = writing.group === undefined ? ['produce', cluster.bootstrap] : ['commit', cluster.bootstrap, writing.group]
     const writers = new Writers(writing)
     try {
-      for (const client of CLIENT_NAMES) writers.#start(client, cluster.hosts.on(CLIENTS, [...commands[client], ...args]))
+      for (const client of CLIENT_NAMES) writers.#start(client, [...commands[client], ...args])
       writers.writeNow()
-      if (!(await writers.drain(120_000))) throw new Error(`${cluster.peer} did not acknowledge the first writes`)
+      if (!(await writers.drain(120_000))) throw new Error('the first writes were not acknowledged')
       writers.#timer = setInterval(() => writers.writeNow(), writing.everyMs)
       return await work(writers)
     } finally {
       clearInterval(writers.#timer)
-      for (const child of writers.#children.values()) child.kill('SIGKILL')
+      for (const child of writers.#children.values()) await child.kill()
     }
   }
 
@@ -59,7 +55,7 @@ export class Writers {
       const lines = (group === undefined ? partitions : [partitions[index]!]).map(
         ({ topic, partition }) => `${this.writes.push({ client, topic, partition, sentMs: nowMs() }) - 1} ${topic} ${partition}\n`,
       )
-      this.#children.get(client)!.stdin!.write(lines.join(''))
+      this.#children.get(client)!.stdin.write(lines.join(''))
     }
   }
 
@@ -77,23 +73,20 @@ export class Writers {
 
   async #until(limitMs: number, holds: () => boolean): Promise<boolean> {
     for (const deadline = nowMs() + limitMs; nowMs() < deadline; await pause(50)) {
-      if (this.#failure !== undefined) throw this.#failure
+      for (const child of this.#children.values()) child.assertRunning()
       if (holds()) return true
     }
     return false
   }
 
-  #start(client: ClientName, command: [string, string[]]): void {
-    const child = spawn(...command)
-    this.#children.set(client, child)
-    let said = ''
-    child.stderr.on('data', chunk => (said = `${said}${chunk}`.slice(-4000)))
-    for (const emitter of [child, child.stdin]) emitter.on('error', (error: Error) => (said += `\n${error.message}`))
-    child.once('close', () => (this.#failure = new Error(`the writer with ${client} has exited; it said: ${lastLines(said)}`)))
-    createInterface({ input: child.stdout }).on('line', line => {
+  #start(client: ClientName, [command, ...args]: readonly string[]): void {
+    const onLine = (line: string, stream: string) => {
+      if (stream !== 'stdout') return false
       const [id, result] = line.split(' ') as [string, string]
       const offset = Number(result)
       this.writes[Number(id)]!.end = { atMs: nowMs(), ...(Number.isNaN(offset) ? { error: result } : { offset }) }
-    })
+      return true
+    }
+    this.#children.set(client, new Child(`the writer with ${client}`, { command: command!, args }, { onLine }))
   }
 }

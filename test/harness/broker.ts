@@ -1,70 +1,75 @@
-// The tested broker, started by its command line as users do.
-import { type ChildProcess, spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
+// Ottla's command line, run as users run it. For a cluster whose nodes are started one by one, see cluster.ts.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { built } from '../../build/root.ts'
-import { lastLines } from './process.ts'
+import { Child, type Command, jsonOf, run } from './process.ts'
 
 export const CLI: string = built('bin/ottla.js')
 
-export interface Broker {
+/** The command line of another built checkout. */
+export const cliOf = (checkout: string): string => join(checkout, 'dist/bin/ottla.js')
+
+export interface StartOptions {
+  /** Default: this build's. */
+  readonly cli?: string
+  /** Options of Node itself. */
+  readonly nodeOptions?: readonly string[]
+  readonly env?: NodeJS.ProcessEnv
+}
+
+/** The line that `ottla start --json` prints when it serves. It has the URL of each service that is on. */
+interface Ready {
   readonly bootstrap: string
-  /** Address of the schema registry, if the arguments ask for one. */
-  readonly schemaRegistry?: string | undefined
-  /** URL of the console, unless it is off. */
-  readonly console?: string | undefined
+  readonly schemaRegistry?: string
+  readonly console?: string
+  readonly control?: string
+}
+
+/** One node, or the parent of a local cluster (`-n`). */
+export interface Broker extends Ready {
   readonly pid: number
-  /** Returns its log output so far. */
   log(): string
   /** Sends SIGTERM. Resolves with the exit code. */
   stop(): Promise<number>
   kill(): Promise<void>
 }
 
-/** @param o.cli  the command line of the build that is started */
-export function startBroker(args: readonly string[], timeoutMs = 30_000, { cli = CLI, env = process.env } = {}): Promise<Broker> {
-  const child = spawn(process.execPath, [cli, 'start', '--json', ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] })
-  let log = ''
-  child.stderr.on('data', (chunk: Buffer) => {
-    log = (log + chunk.toString()).slice(-1_000_000)
-  })
-  const exit = new Promise<number>(resolve => child.on('close', code => resolve(code ?? -1)))
+const STOP_TIMEOUT_MS = 15_000
+
+export function startCommand(args: readonly string[], { cli = CLI, nodeOptions = [], env = {} }: StartOptions): Command {
+  return { command: process.execPath, args: [...nodeOptions, cli, 'start', '--json', ...args], env }
+}
+
+/** Runs `ottla start`, and resolves as soon as it serves. */
+export function startBroker(args: readonly string[], timeoutMs = 30_000, options: StartOptions = {}): Promise<Broker> {
   return new Promise((resolve, reject) => {
-    const fail = (why: string) => {
-      child.kill('SIGKILL')
-      reject(new Error(`the broker ${why}; it said: ${lastLines(log)}`))
-    }
-    const deadline = setTimeout(() => fail(`was not ready after ${timeoutMs} ms`), timeoutMs)
-    child.on('error', error => fail(`could not be started: ${error.message}`))
-    void exit.then(code => fail(`ended with code ${code} before it was ready`))
-    createInterface({ input: child.stdout }).on('line', line => {
-      const message = parse(line)
-      if (message?.event !== 'ready') return
-      clearTimeout(deadline)
-      resolve({
-        bootstrap: message.bootstrap,
-        schemaRegistry: message.schemaRegistry,
-        console: message.console,
-        pid: child.pid!,
-        log: () => log,
-        stop: () => ended(child, 'SIGTERM', exit),
-        kill: async () => void (await ended(child, 'SIGKILL', exit)),
-      })
+    const timer = setTimeout(() => child.signal('SIGKILL'), timeoutMs)
+    const child: Child = new Child('the broker', startCommand(args, options), {
+      onLine(line, stream) {
+        const ready = stream === 'stdout' ? jsonOf<Ready & { event: string }>(line) : undefined
+        if (ready?.event !== 'ready') return false
+        clearTimeout(timer)
+        resolve({ ...ready, pid: child.pid, log: () => child.log(), stop: () => child.stop(STOP_TIMEOUT_MS), kill: () => child.kill() })
+        return true
+      },
+    })
+    void child.exit.then(() => {
+      clearTimeout(timer)
+      reject(new Error(`Not ready within ${timeoutMs} ms: ${child}`))
     })
   })
 }
 
-async function ended(child: ChildProcess, signal: NodeJS.Signals, exit: Promise<number>): Promise<number> {
-  child.kill(signal)
-  const late = setTimeout(() => child.kill('SIGKILL'), 15_000)
-  const code = await exit
-  clearTimeout(late)
-  return code
+/** Runs a command that exits by itself. @returns its output @throws ProcessError if it fails */
+export async function ottla(args: readonly string[], { cli = CLI, timeoutMs = 120_000 } = {}): Promise<string> {
+  return (await run(process.execPath, [cli, ...args], { timeoutMs })).stdout.toString()
 }
 
-function parse(line: string): { event: string; bootstrap: string; schemaRegistry?: string; console?: string } | undefined {
-  try {
-    return JSON.parse(line)
-  } catch {
-    return undefined
-  }
+/** @param settings  each as `key=value` */
+export const settingFlags = (settings: readonly string[]): string[] => settings.flatMap(setting => ['-X', setting])
+
+/** The process ids of the running nodes of `ottla start -n`. */
+export function localClusterPids(dataDirectory: string): number[] {
+  const { nodes }: { nodes: { pid?: number }[] } = JSON.parse(readFileSync(join(dataDirectory, 'cluster.json'), 'utf8'))
+  return nodes.flatMap(({ pid }) => pid ?? [])
 }

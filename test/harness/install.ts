@@ -1,9 +1,10 @@
 // Installs the clients into a cache directory, through the normal clients of their registries: kcat from Debian, the Node clients from npm,
 // Apache Kafka's tools from Maven, franz-go and sarama through the Go module proxy, kafka-python from PyPI.
 // If something cannot be installed, the reason is reported and the client counts as not run.
+import { createHash } from 'node:crypto'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { lastLines, type RunOptions, run } from './process.ts'
 
 /** The release of Node in package.json. */
@@ -35,6 +36,9 @@ export interface Missing {
   readonly missing: string
 }
 export const isMissing = (thing: string | Missing): thing is Missing => typeof thing !== 'string'
+
+/** This machine lacks a tool or a permission. A scenario that needs it is reported as skipped. */
+export class MissingTool extends Error {}
 
 export function cacheDirectory(): string {
   return process.env['OTTLA_COMPAT_CACHE'] ?? join(homedir(), '.cache', 'ottla-compat')
@@ -117,11 +121,11 @@ function nodeOf(packages: string): string | Missing {
  * Compiles the binding from the sources in its package, which takes two minutes.
  * Its own install script would download a binary from another server.
  */
-async function librdkafkaBinding(packages: string, fetch: boolean): Promise<'installed'> {
+export async function librdkafkaBinding(packages: string, fetch: boolean): Promise<'installed'> {
   const folder = join(packages, 'node_modules', '@confluentinc', 'kafka-javascript')
   const binary = join(folder, 'build', 'Release', 'confluent-kafka-javascript.node')
   if (existsSync(binary)) return 'installed'
-  if (!fetch) throw new Error('the binding is not compiled: run without --no-install')
+  if (!fetch) throw new MissingTool("librdkafka's Node binding is not compiled: npm run prove -- compat --install --only librdkafka")
   const headers = '#include <zlib.h>\n#include <zstd.h>\n#include <openssl/ssl.h>\n'
   if (!(await works('g++', ['-E', '-x', 'c++', '-'], headers))) {
     await debian(['g++', 'make', 'python3', 'zlib1g-dev', 'libzstd-dev', 'libssl-dev'])
@@ -145,8 +149,7 @@ export async function kafkaJars(cache: string, version: string, fetch: boolean):
   const have = () => existsSync(libs) && wanted.every(([artifact, v]) => readdirSync(libs).includes(`${artifact}-${v}.jar`))
   await needJava()
   if (have()) return libs
-  if (!fetch)
-    throw new Error(`the jars of Apache Kafka ${version} are not installed: npm run prove -- compat fetches them, without --no-install`)
+  if (!fetch) throw new MissingTool(`Apache Kafka's jars are not installed: npm run prove -- compat --install --only "java ${version}"`)
   if (!(await works('mvn', ['-version']))) throw new Error("Maven (mvn), which fetches Apache Kafka's jars, is not installed")
   say(`fetching the jars of Apache Kafka ${version} from Maven`)
   mkdirSync(dirname(libs), { recursive: true })
@@ -173,9 +176,9 @@ ${dependency('org.apache.logging.log4j', 'log4j-slf4j-impl', '2.24.3')}
 
 async function needJava(): Promise<void> {
   const found = await run('java', ['-version']).catch(() => undefined)
-  if (found === undefined) throw new Error('Apache Kafka needs Java 17 or newer, and no java is on the PATH')
+  if (found === undefined) throw new MissingTool('Apache Kafka needs Java 17 or newer, and no java is on the PATH')
   const version = /version "((\d+)[^"]*)"/.exec(found.stderr)
-  if (Number(version?.[2]) < 17) throw new Error(`Apache Kafka needs Java 17 or newer, and the java on the PATH is ${version?.[1]}`)
+  if (Number(version?.[2]) < 17) throw new MissingTool(`Apache Kafka needs Java 17 or newer, and the java on the PATH is ${version?.[1]}`)
 }
 
 /**
@@ -212,4 +215,27 @@ export async function pythonPackages(sources: string, folder: string, fetch: boo
   await run(python, ['-m', 'pip', 'install', '-q', '-r', join(sources, 'requirements.txt')], { timeoutMs: 300_000 })
   writeFileSync(done, requirements)
   return python
+}
+
+/** The place in the cache for the compiled form of a source file. It changes with the file's text. */
+export function compiledPath(source: string): string {
+  const folder = join(cacheDirectory(), 'compiled')
+  mkdirSync(folder, { recursive: true })
+  return join(folder, `${basename(source)}-${createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12)}`)
+}
+
+/** Compiles a C file, unless that was done before. @returns the path of the result */
+export async function compileC(source: string, options: readonly string[] = []): Promise<string> {
+  const binary = compiledPath(source)
+  if (existsSync(binary)) return binary
+  const unfinished = `${binary}.${process.pid}`
+  const packages = ['gcc', 'libc6-dev', ...(options.includes('-lrdkafka') ? ['librdkafka-dev'] : [])]
+  const compile = () => run('gcc', ['-O2', '-o', unfinished, source, ...options])
+  try {
+    await compile().catch(() => debian(packages).then(compile))
+  } catch (cause) {
+    throw new MissingTool(`${basename(source)} cannot be compiled. On Debian it needs: apt-get install ${packages.join(' ')}`, { cause })
+  }
+  renameSync(unfinished, binary)
+  return binary
 }

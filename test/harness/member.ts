@@ -1,116 +1,70 @@
-// A member of a consumer group: a client in its own process, and its output.
-import { type ChildProcess, spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
-import type { Event, Saying } from '../system/compat/group/verdict.ts'
-import { lastLines } from './process.ts'
+// A member of a consumer group: a client in a process of its own, which prints its assignments, records and commits.
+import { Child, type Command } from './process.ts'
 
-/** How a client's member is started, and how its output is parsed. */
-export interface Launch {
-  readonly command: string
-  readonly args: readonly string[]
-  readonly env?: Readonly<Record<string, string>>
-  /** Parses a line of its output. kcat also writes to stderr. */
-  parse(line: string): readonly Saying[]
+/** `at` is the wall-clock time in milliseconds. */
+export type MemberEvent = { readonly at: number } & (
+  | { readonly kind: 'assigned'; readonly partitions: readonly number[]; readonly whole?: boolean }
+  | { readonly kind: 'revoked'; readonly partitions?: readonly number[] }
+  | { readonly kind: 'record'; readonly partition: number; readonly offset: number }
+  | { readonly kind: 'committed'; readonly partition: number; readonly offset: number }
+)
+
+export interface MemberCommand extends Command {
+  parse(line: string): readonly MemberEvent[]
 }
 
-const alive = new Set<Member>()
-
-/** Kills all members at the end of a run. */
-export function killMembers(): void {
-  for (const member of alive) member.kill()
-}
+const LEAVE_TIMEOUT_MS = 20_000
 
 export class Member {
   readonly name: string
-  /** Events in the order in which they were read, with the member's own times. */
-  readonly events: Event[] = []
+  readonly events: MemberEvent[] = []
   readonly owned: Set<number> = new Set()
-  /** For each partition, the last acknowledged commit and its time. */
+  /** By partition, the last acknowledged commit. */
   readonly committed: Map<number, { readonly offset: number; readonly at: number }> = new Map()
-  readonly #child: ChildProcess
-  readonly #exit: Promise<void>
-  #said = ''
-  #ended = false
-  #code: number | null = null
+  readonly #child: Child
+  #isStopped = false
 
-  constructor(name: string, launch: Launch) {
+  constructor(name: string, command: MemberCommand) {
     this.name = name
-    this.#child = spawn(launch.command, launch.args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...launch.env } })
-    alive.add(this)
-    const line = (text: string) => {
-      const events = launch.parse(text)
-      if (events.length === 0) this.#said = `${this.#said}${text}\n`.slice(-3000)
-      for (const event of events) this.#take({ ...event, member: name })
-    }
-    createInterface({ input: this.#child.stdout! }).on('line', line)
-    createInterface({ input: this.#child.stderr! }).on('line', line)
-    this.#exit = new Promise(resolve => {
-      const over = (code: number | null) => {
-        this.#ended = true
-        this.#code = code
-        alive.delete(this)
-        resolve()
-      }
-      this.#child.on('error', error => {
-        this.#said += error.message
-        over(-1)
-      })
-      this.#child.on('close', over)
-    })
+    this.#child = new Child(name, command, { onLine: line => this.#apply(command.parse(line)) })
   }
 
-  get ended(): boolean {
-    return this.#ended
+  /** True after `leave` or `kill`. */
+  get isStopped(): boolean {
+    return this.#isStopped
   }
 
   /** Sends SIGTERM. The member then leaves its group, unless it is static. */
-  async leave(timeoutMs = 20_000): Promise<void> {
-    this.#child.kill('SIGTERM')
-    const late = setTimeout(() => this.kill(), timeoutMs)
-    await this.#exit
-    clearTimeout(late)
-    this.owned.clear()
-    if (this.#code === null)
-      throw new Error(`${this.name} did not end within ${timeoutMs} ms of SIGTERM; it said: ${lastLines(this.#said)}`)
+  async leave(): Promise<void> {
+    this.#isStopped = true
+    if ((await this.#child.stop(LEAVE_TIMEOUT_MS)) === -1)
+      throw new Error(`No clean exit within ${LEAVE_TIMEOUT_MS} ms of SIGTERM: ${this}`)
   }
 
-  /** Sends SIGKILL. The group notices it at the end of the session. */
-  async die(): Promise<void> {
-    this.kill()
-    await this.#exit
-    this.owned.clear()
+  /** The group notices it after the session timeout. */
+  kill(): Promise<void> {
+    this.#isStopped = true
+    return this.#child.kill()
   }
 
-  kill(): void {
-    this.#child.kill('SIGKILL')
+  assertRunning(): void {
+    if (!this.#isStopped) this.#child.assertRunning()
   }
 
   toString(): string {
-    const state = this.#ended ? `ended with code ${this.#code}` : `owns [${[...this.owned]}]`
-    const records = this.events.filter(event => event.kind === 'record').length
-    return `${this.name} ${state}, ${records} records${this.#said === '' ? '' : `, said: ${lastLines(this.#said, 200)}`}`
+    return `${this.#child}; it owns [${[...this.owned]}], and got ${this.events.filter(({ kind }) => kind === 'record').length} records`
   }
 
-  #take(event: Event): void {
-    this.events.push(event)
-    if (event.kind === 'assigned') {
-      if (event.whole) this.owned.clear()
-      for (const partition of event.partitions) this.owned.add(partition)
-    } else if (event.kind === 'revoked') {
-      for (const partition of event.partitions ?? [...this.owned]) this.owned.delete(partition)
-    } else if (event.kind === 'committed') {
-      this.committed.set(event.partition, event)
+  #apply(events: readonly MemberEvent[]): boolean {
+    for (const event of events) {
+      this.events.push(event)
+      if (event.kind === 'assigned') {
+        if (event.whole) this.owned.clear()
+        for (const partition of event.partitions) this.owned.add(partition)
+      } else if (event.kind === 'revoked') {
+        for (const partition of event.partitions ?? [...this.owned]) this.owned.delete(partition)
+      } else if (event.kind === 'committed') this.committed.set(event.partition, event)
     }
-  }
-}
-
-/** Parses a line of the group programs (programs/program.ts). */
-export function parseProgramLine(line: string): Saying[] {
-  if (!line.startsWith('{"')) return []
-  try {
-    const { event, ...rest } = JSON.parse(line) as { event?: Saying['kind'] }
-    return event === undefined ? [] : [{ kind: event, ...rest } as Saying]
-  } catch {
-    return []
+    return events.length > 0
   }
 }

@@ -1,6 +1,9 @@
-// Child processes of the compatibility run: commands with a time limit, and agents that answer one line of JSON with another.
+// Child processes: `run` for a command that exits by itself, and `Child` for a program that runs until it is stopped.
+// No child outlives this process.
 import { type ChildProcess, spawn } from 'node:child_process'
+import { closeSync, openSync, readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { until } from './until.ts'
 
 export interface Finished {
   /** Exit code; -1 if a signal ended the process. */
@@ -22,6 +25,20 @@ export interface RunOptions {
 export class ProcessError extends Error {}
 
 const alive = new Set<ChildProcess>()
+const cleanUps = new Set<() => void>()
+
+process.once('exit', () => {
+  killLeftovers()
+  for (const cleanUp of [...cleanUps].reverse()) cleanUp()
+})
+
+/** For things that would outlive this process, such as a mount. @returns a function that cleans up earlier */
+export function atExit(cleanUp: () => void): () => void {
+  cleanUps.add(cleanUp)
+  return () => {
+    if (cleanUps.delete(cleanUp)) cleanUp()
+  }
+}
 
 /** Kills all processes that this run started and that are still running. */
 export function killLeftovers(): void {
@@ -74,73 +91,144 @@ export function lastLines(text: string, maxLength = 400): string {
   return lines.slice(-4).join(' | ').slice(-maxLength)
 }
 
-/** A long-running process that answers lines `{ id, op, … }` with lines `{ id, result }` or `{ id, error }`. */
-export class AgentProcess {
-  readonly #child: ChildProcess
-  readonly #waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>()
-  #nextId = 1
-  #stderr = ''
-  #ended: string | undefined
+export interface Command {
+  readonly command: string
+  readonly args: readonly string[]
+  /** Is added to this process's environment. `undefined` removes a variable. */
+  readonly env?: NodeJS.ProcessEnv
+}
 
-  constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-    this.#child = spawn(command, args, { stdio: ['pipe', 'pipe', 'pipe'], env: { ...process.env, ...env } })
-    alive.add(this.#child)
-    createInterface({ input: this.#child.stdout! }).on('line', line => this.#line(line))
-    this.#child.stderr!.on('data', (chunk: Buffer) => {
-      this.#stderr = (this.#stderr + chunk.toString()).slice(-4000)
-    })
-    this.#child.stdin!.on('error', () => {})
-    const over = (why: string) => {
-      alive.delete(this.#child)
-      this.#ended ??= why
-      for (const { reject } of this.#waiting.values()) reject(new ProcessError(`${why}; it said: ${lastLines(this.#stderr)}`))
-      this.#waiting.clear()
+interface ChildOptions {
+  /** Gets each line of the output. @returns true if it has used the line. All other lines go to the log */
+  onLine?(line: string, stream: 'stdout' | 'stderr'): boolean
+  /** The output is appended to this file instead. The child then never waits for this process to read it. */
+  readonly logFile?: string
+}
+
+const MAX_LOG_LINES = 20_000
+
+export class Child {
+  readonly name: string
+  /** Resolves with the exit code when all output has been read; with -1 after a signal. */
+  readonly exit: Promise<number>
+  readonly #process: ChildProcess
+  readonly #logFile: string | undefined
+  readonly #lines: string[] = []
+
+  constructor(name: string, { command, args, env }: Command, { onLine, logFile }: ChildOptions = {}) {
+    const output = logFile === undefined ? 'pipe' : openSync(logFile, 'a')
+    const child = spawn(command, args, { stdio: ['pipe', output, output], env: { ...process.env, ...env } })
+    alive.add(child)
+    this.name = name
+    this.#process = child
+    this.#logFile = logFile
+    if (output !== 'pipe') closeSync(output)
+    else {
+      for (const stream of ['stdout', 'stderr'] as const)
+        createInterface({ input: child[stream]! }).on('line', line => onLine?.(line, stream) || this.#append(line))
     }
-    this.#child.on('error', error => over(error.message))
-    this.#child.on('close', code => over(`the agent ended with code ${code}`))
+    for (const emitter of [child, child.stdin!]) emitter.on('error', (error: Error) => this.#append(error.message))
+    this.exit = new Promise(resolve =>
+      child.on('close', code => {
+        alive.delete(child)
+        resolve(code ?? -1)
+      }),
+    )
   }
 
-  call(op: string, fields: object, timeoutMs = 40_000): Promise<unknown> {
+  get pid(): number {
+    return this.#process.pid!
+  }
+
+  get stdin(): NodeJS.WritableStream {
+    return this.#process.stdin!
+  }
+
+  get hasExited(): boolean {
+    return this.#process.exitCode !== null || this.#process.signalCode !== null
+  }
+
+  assertRunning(): void {
+    if (this.hasExited) throw new ProcessError(String(this))
+  }
+
+  log(): string {
+    return this.#logFile === undefined ? this.#lines.join('') : readFileSync(this.#logFile, 'utf8')
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.#process.kill(signal)
+  }
+
+  /** Sends SIGTERM, and SIGKILL after the time limit. @returns the exit code */
+  stop(timeoutMs: number): Promise<number> {
+    this.signal('SIGTERM')
+    return this.exitWithin(timeoutMs)
+  }
+
+  /** Sends SIGKILL after the time limit. @returns the exit code */
+  exitWithin(timeoutMs: number): Promise<number> {
+    const timer = setTimeout(() => this.signal('SIGKILL'), timeoutMs)
+    return this.exit.finally(() => clearTimeout(timer))
+  }
+
+  async kill(): Promise<void> {
+    this.signal('SIGKILL')
+    await this.exit
+  }
+
+  toString(): string {
+    const state = this.hasExited ? `has exited with ${this.#process.signalCode ?? `code ${this.#process.exitCode}`}` : 'runs'
+    return `${this.name} ${state}; its log ends with: ${lastLines(this.log().slice(-8000))}`
+  }
+
+  #append(line: string): void {
+    if (this.#lines.push(`${line}\n`) > MAX_LOG_LINES) this.#lines.splice(0, MAX_LOG_LINES / 2)
+  }
+}
+
+/** @returns the object in a line of JSON; undefined for any other line, such as a client's log */
+export function jsonOf<T>(line: string): T | undefined {
+  try {
+    return line.startsWith('{') ? JSON.parse(line) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** A child that responds to lines `{ id, op, … }` with lines `{ id, result }` or `{ id, error }`. */
+export class AgentProcess {
+  readonly #child: Child
+  readonly #responses = new Map<number, AgentResponse>()
+  #nextId = 1
+
+  constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
+    this.#child = new Child('the agent', { command, args, env }, { onLine: line => this.#read(line) })
+  }
+
+  async call(op: string, fields: object, timeoutMs = 40_000): Promise<unknown> {
     const id = this.#nextId++
-    return new Promise((resolve, reject) => {
-      if (this.#ended !== undefined) {
-        reject(new ProcessError(`${this.#ended}; it said: ${lastLines(this.#stderr)}`))
-        return
-      }
-      const deadline = setTimeout(() => {
-        this.#waiting.delete(id)
-        reject(new ProcessError(`no answer to '${op}' after ${timeoutMs} ms; it said: ${lastLines(this.#stderr)}`))
-      }, timeoutMs)
-      this.#waiting.set(id, {
-        resolve: value => {
-          clearTimeout(deadline)
-          resolve(value)
-        },
-        reject: error => {
-          clearTimeout(deadline)
-          reject(error)
-        },
-      })
-      this.#child.stdin!.write(`${JSON.stringify({ id, op, ...fields })}\n`)
-    })
+    this.#child.stdin.write(`${JSON.stringify({ id, op, ...fields })}\n`)
+    const { result, error } = await until(`'${op}' gets a response`, () => this.#responses.get(id), { timeoutMs, running: [this.#child] })
+    this.#responses.delete(id)
+    if (error !== undefined) throw new Error(error)
+    return result
   }
 
   close(): void {
-    this.#child.kill('SIGKILL')
+    this.#child.signal('SIGKILL')
   }
 
-  #line(line: string): void {
-    let answer: { id?: number; result?: unknown; error?: string }
-    try {
-      answer = JSON.parse(line)
-    } catch {
-      this.#stderr = `${this.#stderr}${line}\n`.slice(-4000) // a client's log line on stdout
-      return
-    }
-    const waiting = answer.id === undefined ? undefined : this.#waiting.get(answer.id)
-    if (waiting === undefined) return
-    this.#waiting.delete(answer.id!)
-    if (answer.error === undefined) waiting.resolve(answer.result)
-    else waiting.reject(new Error(answer.error))
+  #read(line: string): boolean {
+    const response = jsonOf<AgentResponse>(line)
+    if (response?.id === undefined) return false
+    this.#responses.set(response.id, response)
+    return true
   }
+}
+
+interface AgentResponse {
+  readonly id?: number
+  readonly result?: unknown
+  readonly error?: string
 }

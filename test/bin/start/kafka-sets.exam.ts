@@ -1,8 +1,14 @@
 // Sets of variables as public projects give them to their Kafka container. Each starts a node on a machine of its own, where the advertised
 // names lead to it, and clients use every advertised address. Needs `npm run build`, which `npm run exams` runs first.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { hostname, tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CLI } from '../../harness/broker.ts'
-import { type Machine, Machines, missing } from './machines.ts'
+import { Network } from '../../harness/network.ts'
+import { Child, type Command, type Finished, run } from '../../harness/process.ts'
+import { until } from '../../harness/until.ts'
 
 const TOPIC = 'words'
 const CONTROLLER = 'KAFKA_PROCESS_ROLES=broker,controller KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER'
@@ -75,61 +81,65 @@ function variables(text: string): Record<string, string> {
   )
 }
 
-const ottla = (...args: string[]) => [process.execPath, CLI, ...args]
+/** For each host, the names under which all hosts find it. */
+const HOST_NAMES = ['kafka kafka1 host.docker.internal', 'kafka2', 'kafka3']
+const missing = await Network.whyNot()
+let network: Network
+let folder: string
 
-interface Started {
-  readonly machine: Machine
-  readonly env: Readonly<Record<string, string>>
+type Variables = Readonly<Record<string, string>>
+
+/** As in a container, the command has an /etc/hosts of its own, and only the given variables. */
+function ottlaOn(host: number, args: readonly string[], env: Variables = {}): Command {
+  const mountHosts = ['sh', '-c', 'mount --bind "$0" /etc/hosts && exec env -i PATH="$PATH" "$@"', join(folder, `hosts-${host}`)]
+  const assignments = Object.entries(env).map(pair => pair.join('='))
+  return network.on(host, { command: 'unshare', args: ['--mount', ...mountHosts, ...assignments, process.execPath, CLI, ...args] })
 }
 
-/** Runs `use` while a node runs on each of the machines. */
-async function serving(nodes: readonly Started[], use: () => Promise<void>): Promise<void> {
-  const running = nodes.map(({ machine, env }) => {
-    const node = machine.start(ottla('start', '--memory'), env)
-    let [out, err] = ['', '']
-    node.stderr.on('data', (chunk: Buffer) => {
-      err += chunk.toString()
-    })
-    const ended = new Promise<number | null>(resolve => node.once('close', resolve))
-    const ready = new Promise<void>((resolve, reject) => {
-      node.stdout.on('data', (chunk: Buffer) => {
-        out += chunk.toString()
-        if (out.includes('\n')) resolve()
-      })
-      void ended.then(code => reject(new Error(`the node ended with ${code}: ${err}`)))
-    })
-    return { node, ended, ready }
-  })
+/** Runs a command on the first host. */
+function ottla(words: readonly string[], { env = {}, stdin = '' } = {}): Promise<Finished> {
+  const { command, args } = ottlaOn(1, words, env)
+  return run(command, args, { stdin, expect: 'any', timeoutMs: 20_000 })
+}
+
+/** Runs `use` while a node with each set of variables runs on a host of its own. */
+async function serving(sets: readonly Variables[], use: () => Promise<void>): Promise<void> {
+  const running = sets.map((env, i) => new Child(`node ${i + 1}`, ottlaOn(i + 1, ['start', '--memory', '--json'], env)))
   try {
-    await Promise.all(running.map(({ ready }) => ready))
+    await until('all nodes serve', () => running.every(node => node.log().includes('"event":"ready"')), { timeoutMs: 120_000, running })
     await use()
   } finally {
-    for (const { node } of running) node.kill('SIGTERM')
-    await Promise.all(running.map(({ ended }) => ended))
+    await Promise.all(running.map(node => node.stop(120_000)))
   }
 }
 
 /** Writes a record and reads it as a member of a group, with the address as the only thing that the clients know. */
-async function writeAndRead(machine: Machine, address: string): Promise<void> {
-  const written = await machine.run(ottla('produce', TOPIC, '-b', address), { stdin: `to ${address}\n` })
+async function writeAndRead(address: string): Promise<void> {
+  const written = await ottla(['produce', TOPIC, '-b', address], { stdin: `to ${address}\n` })
   expect([written.code, written.stderr]).toEqual([0, ''])
-  const read = await machine.run(ottla('consume', TOPIC, '-b', address, '-g', `of ${address}`, '--from-beginning', '-e'))
+  const read = await ottla(['consume', TOPIC, '-b', address, '-g', `of ${address}`, '--from-beginning', '-e'])
   expect(read.stdout.toString()).toContain(`to ${address}\n`)
 }
 
 describe.skipIf(missing !== undefined)(`variables for Kafka's images${missing === undefined ? '' : ` (skipped: ${missing})`}`, () => {
-  let machines: Machines
   beforeAll(async () => {
-    machines = await Machines.open([['kafka', 'kafka1', 'host.docker.internal'], ['kafka2'], ['kafka3']])
+    network = await Network.open(HOST_NAMES.length)
+    folder = mkdtempSync(join(tmpdir(), 'ottla-hosts-'))
+    for (const own of HOST_NAMES.keys()) {
+      const lines = HOST_NAMES.map((names, i) => `${network.address(i + 1)} ${i === own ? hostname() : ''} ${names}\n`)
+      writeFileSync(join(folder, `hosts-${own + 1}`), `127.0.0.1 localhost\n${lines.join('')}`)
+    }
   })
-  afterAll(() => machines?.[Symbol.asyncDispose]())
+  afterAll(() => {
+    network[Symbol.dispose]()
+    rmSync(folder, { recursive: true })
+  })
 
   test.each(SERVES)('%s: every advertised address serves', async (_name, text, addresses) => {
-    const [machine] = machines.all
-    await serving([{ machine: machine!, env: variables(text) }], async () => {
-      for (const address of addresses) await writeAndRead(machine!, address)
+    await serving([variables(text)], async () => {
+      for (const address of addresses) await writeAndRead(address)
       if (!text.includes('KAFKA_CREATE_TOPICS')) return
-      const described = await machine!.run(ottla('topic', 'list', '--json', '-b', addresses[0]!))
+      const described = await ottla(['topic', 'list', '--json', '-b', addresses[0]!])
       const topics = described.stdout
         .toString()
         .trim()
@@ -143,7 +153,7 @@ describe.skipIf(missing !== undefined)(`variables for Kafka's images${missing ==
   })
 
   test.each(REFUSED)('%s: refused, with the variable and the reason', async (_name, text, reason) => {
-    const { code, stderr } = await machines.all[0]!.run(ottla('start', '--memory'), { env: variables(text) })
+    const { code, stderr } = await ottla(['start', '--memory'], { env: variables(text) })
     expect(stderr).toMatch(reason)
     expect(code).toBe(2)
   })
@@ -157,10 +167,10 @@ describe.skipIf(missing !== undefined)(`variables for Kafka's images${missing ==
     ['of two brokers that had ZooKeeper', 2, `${ZOOKEEPER} KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=2`],
   ])('a set for a cluster %s starts its members', async (_name, count, text) => {
     const voters = Array.from({ length: count }, (_, i) => `${i + 1}@kafka${i + 1}:9093`).join()
-    const members = machines.all.slice(0, count).map((machine, i) => {
+    const members = Array.from({ length: count }, (_, i) => {
       const own = { KAFKA_BROKER_ID: String(i + 1), KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://kafka${i + 1}:9092` }
-      return { machine, env: { ...variables(text), ...own, KAFKA_CONTROLLER_QUORUM_VOTERS: voters } }
+      return { ...variables(text), ...own, KAFKA_CONTROLLER_QUORUM_VOTERS: voters }
     })
-    await serving(members, () => writeAndRead(members[0]!.machine, 'kafka2:9092'))
+    await serving(members, () => writeAndRead('kafka2:9092'))
   })
 })

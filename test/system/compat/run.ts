@@ -13,7 +13,6 @@ import { realEnv } from '../../../src/env/real/env.ts'
 import { silentLogger } from '../../../src/env/real/logger.ts'
 import { type Broker, startBroker } from '../../harness/broker.ts'
 import { type Installed, install, isMissing, JAVA_VERSIONS } from '../../harness/install.ts'
-import { killMembers } from '../../harness/member.ts'
 import { killLeftovers } from '../../harness/process.ts'
 import { buildSuites, type Suite } from './checks.ts'
 import { type Check, type Client, expectEqual, expectTrue, type World } from './client-contract.ts'
@@ -24,8 +23,7 @@ import { openKcat } from './clients/kcat.ts'
 import { type LibraryOptions, openLibrary } from './clients/library.ts'
 import { openOttla } from './clients/ottla.ts'
 import { FAILOVER_CHECK, failoverChecks } from './failover/checks.ts'
-import { foreignNodes, type Nodes, startNodes } from './failover/nodes.ts'
-import { killProducers } from './failover/producer.ts'
+import { type Nodes, startNodes } from './failover/nodes.ts'
 import { groupChecks } from './group/checks.ts'
 import { groupClients } from './group/suites.ts'
 import { OTTLA_CLIENT_CHECKS } from './ottla-client.ts'
@@ -34,7 +32,6 @@ import { EVERYTHING } from './records.ts'
 
 const HELP = `npm run prove -- compat [options]
   --bootstrap host:port   check this broker instead of starting our own
-  --node-command COMMAND  with --bootstrap, for the checks of failover: COMMAND kill|stop|start ID does that to node 1, 2 or 3 of it
   --only a,b              these clients alone: kcat, java (or "java 3.9.2"), librdkafka, kafkajs, ottla-kafkajs, platformatic, ottla,
                           franz-go, sarama, kafka-python. The run fails if one of them cannot be installed
   --checks text           those checks alone whose name has this text ("group:", "failover:", "nodes:", "Kafka Connect")
@@ -66,7 +63,6 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       bootstrap: { type: 'string' },
-      'node-command': { type: 'string' },
       only: { type: 'string' },
       checks: { type: 'string', default: '' },
       nodes: { type: 'string' },
@@ -115,8 +111,6 @@ async function main(): Promise<number> {
       for (const { client, checks } of values.nodes === '3' ? onThreeNodes : suites)
         await runSuite({ client, checks: checks.filter(({ name }) => name.includes(values.checks)) }, tally)
     } finally {
-      killMembers()
-      killProducers()
       for (const client of clients) client.close?.()
     }
   } finally {
@@ -133,16 +127,10 @@ async function main(): Promise<number> {
 }
 
 /** Starts three nodes if one of the requested checks needs them. */
-async function nodesFor(values: {
-  bootstrap?: string
-  checks?: string
-  'node-command'?: string
-  secure: boolean
-}): Promise<Nodes | undefined> {
+async function nodesFor(values: { bootstrap?: string; checks?: string; secure: boolean }): Promise<Nodes | undefined> {
   const text = values.checks ?? ''
   if (!FAILOVER_CHECK.includes(text) && !text.startsWith('nodes:')) return undefined
-  if (values.bootstrap === undefined) return await startNodes(values.secure)
-  return values['node-command'] === undefined ? undefined : foreignNodes(values.bootstrap, values['node-command'])
+  return values.bootstrap === undefined ? await startNodes(values.secure) : undefined
 }
 
 async function nodesSuites(nodes: Nodes, installed: Installed, wanted: (name: string) => boolean, world: World): Promise<Suite[]> {

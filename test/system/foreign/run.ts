@@ -7,9 +7,9 @@ import { appendFileSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, 
 import { join } from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import { reportCounts } from '../../../build/counts.ts'
-import { built, ROOT } from '../../../build/root.ts'
+import { ROOT } from '../../../build/root.ts'
 import { CLI, startBroker } from '../../harness/broker.ts'
-import { cacheDirectory } from '../../harness/install.ts'
+import { cacheDirectory, install as installClients } from '../../harness/install.ts'
 import { outcomesOf } from './outcomes.ts'
 import { SUITES } from './suites.ts'
 
@@ -28,7 +28,7 @@ const env = { ...process.env, VERSION: suite.version, HERE, OTTLA: CLI, CACHE: c
 
 if (command.opts()['inNamespace']) process.exitCode = await test()
 else {
-  install()
+  await install()
   // With 127.0.0.1 alone, glibc takes the machine for one without IPv4, and does not resolve localhost.
   const script = 'ip link set lo up && ip address add 127.0.0.2/8 dev lo && exec "$@" --in-namespace'
   const { status, error } = spawnSync('unshare', [...NAMESPACES, 'sh', '-c', script, 'sh', ...process.argv], {
@@ -38,11 +38,11 @@ else {
   process.exitCode = status ?? 1
 }
 
-function install(): void {
+async function install(): Promise<void> {
   const script = 'dpkg -s "$@" >/dev/null 2>&1 || { apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@"; }'
   if (suite.debian !== undefined) execFileSync('sh', ['-c', script, 'sh', ...suite.debian], { stdio: 'inherit' })
   if (suite.needs !== undefined)
-    execFileSync(process.execPath, [built('test/system/compat/run.js'), '--install', '--only', suite.needs], { stdio: 'inherit' })
+    await installClients(join(ROOT, 'test/system/compat'), { fetch: true, wanted: client => client === suite.needs })
   const marker = join(folder, '.installed-by')
   if (existsSync(marker) && readFileSync(marker, 'utf8') === suite.install) return
   rmSync(folder, { recursive: true, force: true })

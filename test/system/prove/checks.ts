@@ -27,6 +27,7 @@ export interface Check {
 
 const harness = (name: Harness, args = '') => `node ${programOf(name)} ${args}`.trim()
 const INSTALL_CLIENTS = harness('compat', '--install --only "librdkafka,kafkajs,java 4.3.1"')
+const scenarios = (...each: string[]) => [INSTALL_CLIENTS, ...each.map(args => harness('scenario', args))]
 const CHAOS_PROGRAMS = `.ci/with-tools ${harness('mistakes:chaos')}`
 /** For checks that make faults. The faults and the history checker are part of the product `chaos`. */
 const UNUSED_BY_FAULTS = ['learn', 'simulation', 'kafkajs']
@@ -62,10 +63,7 @@ export const CHECKS: readonly Check[] = [
     name: 'crash',
     page: 'reliability',
     what: 'SIGKILL of real processes under load, also with groups and full disks',
-    commands: [
-      INSTALL_CLIENTS,
-      ...['--rounds 20', '--groups --rounds 5', '--disk --rounds 2 --seed $SEED'].map(args => harness('crash', args)),
-    ],
+    commands: scenarios('crash', 'crash-groups --rounds 5', 'full-disk --rounds 2 --seed $SEED'),
     unit: 'rounds',
     unused: UNUSED_BY_FAULTS,
   },
@@ -74,16 +72,34 @@ export const CHECKS: readonly Check[] = [
     lane: 'alone',
     page: 'reliability',
     what: 'real clusters: nodes are killed, paused, cut off, added and removed',
-    commands: [INSTALL_CLIENTS, ...['--controllers 0', '--controllers 3', '--operations'].map(args => harness('chaos', args))],
+    commands: scenarios('chaos', 'chaos --controllers 3', 'operations', 'storm --seed $SEED'),
     unit: 'records',
     unused: UNUSED_BY_FAULTS,
   },
   {
-    name: 'hour',
+    name: 'endurance',
     lane: 'alone',
     page: 'reliability',
-    what: 'an hour under load with a fault every minute; memory, files, timers and latency must not grow',
-    commands: [INSTALL_CLIENTS, harness('soak')],
+    what: 'consumer groups keep up while brokers are killed and members are replaced',
+    commands: [harness('scenario', 'endurance --rounds 30')],
+    unit: 'rounds',
+    unused: ['learn', 'simulation'],
+  },
+  {
+    name: 'stress',
+    lane: 'alone',
+    page: 'reliability',
+    what: 'ten minutes at 2,000 records a second, with hung and slow disks, broken links and kills',
+    commands: scenarios('stress --seed $SEED'),
+    unit: 'records',
+    unused: UNUSED_BY_FAULTS,
+  },
+  {
+    name: 'leaks',
+    lane: 'alone',
+    page: 'reliability',
+    what: 'an hour under a light load with a fault every minute; memory, files, timers and latency must not grow',
+    commands: scenarios('leaks'),
     unit: 'records',
     unused: UNUSED_BY_FAULTS,
     minutes: 75,
@@ -92,7 +108,7 @@ export const CHECKS: readonly Check[] = [
     name: 'upgrade',
     page: 'reliability',
     what: 'a rolling upgrade from the last release and back, under load',
-    commands: [INSTALL_CLIENTS, harness('upgrade')],
+    commands: scenarios('upgrade'),
     unit: 'records',
     unused: UNUSED_BY_FAULTS,
   },
@@ -100,7 +116,7 @@ export const CHECKS: readonly Check[] = [
     name: 'disasters',
     page: 'reliability',
     what: 'all disks are lost, and the cluster is restored from a folder, moto and gofakes3',
-    commands: [`.ci/with-tools ${harness('disasters')}`],
+    commands: [`.ci/with-tools ${harness('scenario', 'disasters')}`],
     unit: 'restores',
     unused: UNUSED_BY_FAULTS,
   },
@@ -162,6 +178,14 @@ export const CHECKS: readonly Check[] = [
     unused: UNUSED_BY_CLIENTS,
   },
   {
+    name: 'why',
+    page: 'conformance',
+    what: '`ottla why` names each cause of a stalled group on Apache Kafka',
+    commands: [harness('scenario', 'why')],
+    unit: 'diagnoses',
+    unused: UNUSED_BY_FAULTS,
+  },
+  {
     name: 'compat',
     page: 'conformance',
     what: "our checks with other people's clients, and with Kafka's tools",
@@ -173,7 +197,7 @@ export const CHECKS: readonly Check[] = [
     name: 'compat-cluster',
     page: 'conformance',
     what: 'the same clients and tools with three nodes, and during failovers',
-    commands: [harness('compat', '--nodes 3')],
+    commands: [harness('compat', '--nodes 3'), harness('compat', '--nodes 3 --secure --checks failover:')],
     unit: 'checks',
     unused: ['learn', 'simulation'],
   },

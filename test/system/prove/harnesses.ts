@@ -4,11 +4,8 @@
 export const HARNESSES = {
   attack: 'test/system/attack/run.ts',
   'audit:chaos': 'test/products/chaos/audit/run.ts',
-  chaos: 'test/system/chaos/run.ts',
   compat: 'test/system/compat/run.ts',
-  crash: 'test/system/crash/run.ts',
   differential: 'test/system/compat/differential/run.ts',
-  disasters: 'test/system/disasters/run.ts',
   foreign: 'test/system/foreign/run.ts',
   'kafka-tests': 'test/system/kafka-tests/run.ts',
   migration: 'test/system/compat/migration/run.ts',
@@ -18,8 +15,7 @@ export const HARNESSES = {
   pictures: 'test/products/console/browser/pictures.ts',
   registry: 'test/system/compat/registry/run.ts',
   runners: 'test/system/runners/run.ts',
-  soak: 'test/system/soak/run.ts',
-  upgrade: 'test/system/soak/upgrade.ts',
+  scenario: 'test/system/scenarios/run.ts',
 } as const
 export type Harness = keyof typeof HARNESSES
 

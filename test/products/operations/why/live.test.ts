@@ -1,4 +1,4 @@
-// Each cause, made on Ottla. test/system/compat/why/run.ts makes the same ones on Apache Kafka.
+// Each cause, made on Ottla. test/system/scenarios/why.ts makes the same ones on Apache Kafka.
 import { afterAll, beforeAll, test } from 'vitest'
 import { type Cluster, startCluster } from '../../../../src/index/testing.ts'
 import { watched } from '../state/watched.ts'

@@ -2,8 +2,9 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Launch, Member } from '../../../harness/member.ts'
-import { type Check, eventually, expectEqual, type World } from '../client-contract.ts'
+import { Member } from '../../../harness/member.ts'
+import { until } from '../../../harness/until.ts'
+import { type Check, expectEqual, type World } from '../client-contract.ts'
 import { noise } from '../records.ts'
 import { type JavaTools, javaArguments } from './java.ts'
 
@@ -75,8 +76,7 @@ export function javaConnectChecks(java: JavaTools, world: World): Check[] {
 
 /** @param jvm  options of the virtual machine */
 export function startJava(java: JavaTools, name: string, className: string, args: readonly string[], jvm: readonly string[] = []): Member {
-  const launch: Launch = { command: 'java', args: javaArguments(java.jars, className, args, jvm), parse: () => [] }
-  return new Member(name, launch)
+  return new Member(name, { command: 'java', args: javaArguments(java.jars, className, args, jvm), parse: () => [] })
 }
 
 export async function inFolder(stem: string, use: (folder: string) => Promise<void>): Promise<void> {
@@ -97,16 +97,5 @@ function firstDifference(copy: string, file: string): readonly [number, string |
 
 /** Waits for a condition while the application runs. */
 export async function ended(app: Member, what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  try {
-    await eventually(
-      what,
-      async () => {
-        if (app.ended) throw new Error('it ended')
-        return await holds()
-      },
-      90_000,
-    )
-  } catch (error) {
-    throw new Error(`${(error as Error).message}; ${app}`, { cause: error })
-  }
+  await until(what, holds, { timeoutMs: 90_000, everyMs: 50, running: [app] })
 }

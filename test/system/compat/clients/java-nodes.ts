@@ -310,8 +310,7 @@ export function javaNodesChecks(version: string, jars: string, nodes: Nodes, top
       },
     },
   ]
-  const { data } = nodes
-  if (data !== undefined) checks.push(votersCheck(second, data))
+  checks.push(votersCheck(second, nodes.data))
   return checks.map(({ name, run }) => ({ name: `nodes: ${name}`, run }))
 }
 

@@ -108,7 +108,7 @@ export function javaStreamsChecks(java: JavaTools, world: World): Check[] {
             expectTrue(/ Stable +2/.test(states), `--describe --state said ${states}`)
             const topology = await command('--describe', ...group, '--topology')
             expectTrue(topology.includes(`(topics: [${INPUT}])`), `--describe --topology said ${topology}`)
-            await instances[0]!.die()
+            await instances[0]!.kill()
             instances[0] = application.start('three')
             await application.say('beta', 'alpha')
             await ended(instances[1]!, 'the words after the kill are counted on', async () => (await counts()) === '3,2,1')

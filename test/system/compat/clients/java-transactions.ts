@@ -93,14 +93,14 @@ class Scene {
     const killed = [...nodes.ids, ...nodes.ids]
     for (const [i, id] of killed.entries()) {
       await this.#reaches(reading, ((i + 1) * work.records) / (killed.length + 2))
-      await this.#processes[i % 2]!.die()
+      await this.#processes[i % 2]!.kill()
       await nodes.kill(id)
       this.#start(i % 2)
       await nodes.start(id)
     }
     await this.#reaches(reading, work.records)
     // Any further record would be one too many.
-    for (const process of this.#processes) await process.die()
+    for (const process of this.#processes) await process.kill()
     this.#isOver = true
     await reading
     expectEqual([...this.#last.values()], Array(KEYS).fill(work.records / KEYS), `last values of ${to}`)
@@ -109,7 +109,7 @@ class Scene {
 
   close(): void {
     this.#isOver = true
-    for (const process of this.#processes) process.kill()
+    for (const process of this.#processes) void process.kill()
   }
 
   async #fill(): Promise<void> {

@@ -15,6 +15,7 @@ import { silentLogger } from '../../../../src/env/real/logger.ts'
 import { ApiVersions } from '../../../../src/protocol/api/18-api-versions.ts'
 import { LocalKafka } from '../../../harness/apache-kafka.ts'
 import { startBroker } from '../../../harness/broker.ts'
+import { Cluster } from '../../../harness/cluster.ts'
 import { ALLOWED } from './allowed.ts'
 import { compare, type Difference } from './compare.ts'
 import { Peer, type Setting, type VersionRange } from './peer.ts'
@@ -106,12 +107,9 @@ async function withKafka(settings: readonly string[], work: (kafka: string) => P
   const kafka = await LocalKafka.install({ version: process.env['KAFKA_VERSION'] ?? KAFKA_VERSION, fetch: true })
   // Ending by `exit` deletes Kafka's data.
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130))
-  const cluster = await kafka.start(1, settings)
-  try {
-    return await work(cluster.bootstrap)
-  } finally {
-    await cluster.close()
-  }
+  await using cluster = await Cluster.start({ kafka, brokers: 1, settings })
+  await cluster.untilServing()
+  return await work(cluster.bootstrap)
 }
 
 interface Outcome {

@@ -1,9 +1,8 @@
-// Three nodes that can be killed: Ottla's through the command line, or others through a command that does it.
+// A local cluster of three nodes (`ottla start -n 3`), which `ottla node` kills, stops and starts.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CLI, startBroker } from '../../../harness/broker.ts'
-import { run } from '../../../harness/process.ts'
+import { ottla, startBroker } from '../../../harness/broker.ts'
 
 export interface Nodes {
   readonly bootstrap: string
@@ -11,16 +10,14 @@ export interface Nodes {
   readonly ids: readonly number[]
   /** How clients connect to nodes with TLS and logins; undefined if connections are plain. */
   readonly security?: NodesSecurity
-  /** Directory with Ottla's data directories, `node-1` and so on; undefined for other brokers. */
-  readonly data?: string
+  /** Holds the data directories `node-1` and so on. */
+  readonly data: string
   /** Sends SIGKILL. Resolves when the process has ended. */
   kill(id: number): Promise<void>
   /** Stops the node in order. Resolves when the process has ended. */
   stop(id: number): Promise<void>
   /** Starts the node again with its data. */
   start(id: number): Promise<void>
-  /** Returns the log output of the nodes, if it is known. */
-  log(): string
   close(): Promise<void>
 }
 
@@ -54,7 +51,7 @@ export async function startNodes(isSecure: boolean): Promise<Nodes> {
   const broker = await startBroker(['-n', '3', '--port', '0', '--data', data, ...settings, ...(isSecure ? logins : [])], NODE_TIMEOUT_MS)
   const act = async (action: string, id: number) => {
     try {
-      await run(process.execPath, [CLI, 'node', action, String(id), '--data', data], { timeoutMs: NODE_TIMEOUT_MS })
+      await ottla(['node', action, String(id), '--data', data], { timeoutMs: NODE_TIMEOUT_MS })
     } catch (error) {
       const lines = broker.log().split('\n').slice(-LOG_LINES)
       throw new Error(`${(error as Error).message}\nThe log of the nodes ends with:\n${lines.join('\n')}`, { cause: error })
@@ -68,26 +65,9 @@ export async function startNodes(isSecure: boolean): Promise<Nodes> {
     kill: id => act('kill', id),
     stop: id => act('stop', id),
     start: id => act('start', id),
-    log: () => broker.log(),
     async close() {
       await broker.stop()
       rmSync(data, { recursive: true, force: true })
     },
-  }
-}
-
-/** @param command  called as `COMMAND kill|stop|start ID` */
-export function foreignNodes(bootstrap: string, command: string): Nodes {
-  const act = async (action: string, id: number) => {
-    await run('sh', ['-c', `${command} "$@"`, command, action, String(id)], { timeoutMs: NODE_TIMEOUT_MS })
-  }
-  return {
-    bootstrap,
-    ids: IDS,
-    kill: id => act('kill', id),
-    stop: id => act('stop', id),
-    start: id => act('start', id),
-    log: () => '',
-    close: async () => {},
   }
 }

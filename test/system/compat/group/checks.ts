@@ -1,12 +1,12 @@
 // The checks of consumer groups for every client. Each check needs certain operations, so clients run those that they support.
-// Members are processes of the client; verdict.ts checks their output, and no check relies on what the client says about success.
+// Members are processes of the client; `checkHistory` checks their output.
 
-import { Member } from '../../../harness/member.ts'
-import { type Check, eventually, expectEqual, expectTrue, type World } from '../client-contract.ts'
+import { Group } from '../../../harness/group.ts'
+import type { Member } from '../../../harness/member.ts'
+import { type Check, expectEqual, expectTrue, type World } from '../client-contract.ts'
 import type { GroupClient, MemberOrders } from './client.ts'
 import { committedOffsets } from './probe.ts'
 import { RecordStream } from './stream.ts'
-import { judgeGroup } from './verdict.ts'
 
 /** Long, because a rebalance waits for heartbeats every 3 s and for the 6 s session of a dead member, and the machine may be busy. */
 const MAX_WAIT_MS = 60_000
@@ -43,7 +43,7 @@ class Scene {
   readonly topic: string
   readonly partitions: number
   readonly stream: RecordStream
-  readonly members: Member[] = []
+  readonly members: Group
   readonly bootstrap: string
   readonly #client: GroupClient
 
@@ -59,22 +59,12 @@ class Scene {
     this.topic = topic
     this.group = `of-${topic}`
     this.partitions = partitions
+    this.members = new Group({ topic, partitions, timeoutMs: MAX_WAIT_MS, checksOnlySkips: client.handsOutStale })
     this.stream = new RecordStream(bootstrap, topic, partitions)
   }
 
   join(name: string, orders: Partial<MemberOrders> = {}): Member {
-    const member = new Member(name, this.#client.launch({ group: this.group, topic: this.topic, ...orders }))
-    this.members.push(member)
-    return member
-  }
-
-  /** Waits until these members share all partitions: each one owns at least one, and no partition has two owners. */
-  async shared(members: readonly Member[]): Promise<void> {
-    await this.until(`${members.length} members share ${this.partitions} partitions`, () => {
-      for (const member of members) if (member.ended) throw new Error(`it ended: ${member}`)
-      const owned = members.flatMap(member => [...member.owned])
-      return owned.length === this.partitions && new Set(owned).size === this.partitions && members.every(member => member.owned.size > 0)
-    })
+    return this.members.join(name, this.#client.launch({ group: this.group, topic: this.topic, ...orders }))
   }
 
   /** Stops a member with SIGTERM, while records are written if the client supports that. */
@@ -82,82 +72,54 @@ class Scene {
     const pause = this.#client.dropsAtItsEnd ?? false
     if (pause) {
       await this.stream.stop()
-      await this.caughtUp()
+      await this.members.untilConsumed(this.stream.ends)
     }
     await member.leave()
     if (pause) this.stream.flow(FLOW_MS)
   }
 
-  /** Waits until the members have got all records that were sent so far. */
-  async caughtUp(): Promise<void> {
-    const { ends } = this.stream
-    await this.until('the group has seen everything', () => this.#judge(ends).seen >= this.#sum(ends))
-  }
-
-  /** @param o.doubled  largest allowed number of records that are seen twice */
-  expectPromises({ doubled }: { doubled: number }): void {
-    const verdict = this.#judge(this.stream.ends)
-    const { handsOutStale = false } = this.#client
-    expectEqual(verdict.violations.filter(({ kind }) => kind === 'skipped' || !handsOutStale).slice(0, 3), [], 'broken promises')
-    expectTrue(verdict.doubled <= doubled, `${verdict.doubled} records were seen twice`)
+  /** Stops the records, and checks the group's history. @returns the number of records that were consumed again */
+  async verify(): Promise<number> {
+    await this.stream.stop()
+    return this.members.verify(this.stream.ends)
   }
 
   committed(): Promise<Map<number, number>> {
     return committedOffsets(this.bootstrap, this.group, this.topic, this.partitions)
   }
 
-  async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    try {
-      await eventually(what, async () => await holds(), MAX_WAIT_MS)
-    } catch (error) {
-      const broken = this.#judge(this.stream.ends).violations.map(({ sentence }) => sentence)
-      throw new Error(`${(error as Error).message}; ${this.members.join('; ')}; ${broken.slice(0, 5).join('; ')}`, { cause: error })
-    }
-  }
-
   async close(): Promise<void> {
-    for (const member of this.members) member.kill()
+    await this.members[Symbol.asyncDispose]()
     await this.stream.close()
-  }
-
-  #judge(ends: ReadonlyMap<number, number>) {
-    return judgeGroup(
-      this.members.flatMap(member => member.events),
-      ends,
-    )
-  }
-
-  #sum(ends: ReadonlyMap<number, number>): number {
-    return [...ends.values()].reduce((sum, end) => sum + end, 0)
   }
 }
 
 async function joinLeaveDie(scene: Scene): Promise<void> {
   const first = scene.join('first')
-  await scene.shared([first])
+  await scene.members.untilBalanced()
   scene.stream.flow(FLOW_MS)
   const [second, third] = [scene.join('second'), scene.join('third')]
-  await scene.shared([first, second, third])
+  await scene.members.untilBalanced()
   await scene.leave(second)
-  await scene.shared([first, third])
-  await third.die()
-  await scene.shared([first])
-  await scene.stream.stop()
-  await scene.caughtUp()
-  scene.expectPromises({ doubled: Number.POSITIVE_INFINITY })
+  await scene.members.untilBalanced()
+  await third.kill()
+  await scene.members.untilBalanced()
+  await scene.verify()
   await first.leave()
 }
 
 async function resume(scene: Scene): Promise<void> {
   await scene.stream.send(40)
   const before = scene.join('before')
-  await scene.caughtUp()
-  await scene.until('all is committed', async () => [...(await scene.committed()).values()].filter(offset => offset === 40).length === 3)
+  await scene.members.untilConsumed(scene.stream.ends)
+  await scene.members.until(
+    'all is committed',
+    async () => [...(await scene.committed()).values()].filter(offset => offset === 40).length === 3,
+  )
   await before.leave()
   await scene.stream.send(10)
   const after = scene.join('after')
-  await scene.caughtUp()
-  scene.expectPromises({ doubled: 0 })
+  expectEqual(await scene.verify(), 0, 'records that were consumed again')
   const seen = after.events.filter(event => event.kind === 'record').length
   expectEqual(seen, 30, 'records of the member that came after')
   await after.leave()
@@ -167,22 +129,20 @@ async function staticRestart(scene: Scene, client: GroupClient): Promise<void> {
   // Long enough for a JVM on a busy machine to restart in this time.
   const sessionMs = 30_000
   const a = scene.join('a', { instance: 'instance-a', sessionMs })
-  await scene.shared([a])
+  await scene.members.untilBalanced()
   const b = scene.join('b', { instance: 'instance-b', sessionMs })
-  await scene.shared([a, b])
+  await scene.members.untilBalanced()
   scene.stream.flow(FLOW_MS)
   const [ofA, ofB, noticed] = [[...a.owned].sort(), [...b.owned].sort(), moves(b)]
-  await a.die()
+  await a.kill()
   const again = scene.join('a again', { instance: 'instance-a', sessionMs })
-  await scene.shared([again, b])
+  await scene.members.untilBalanced()
   expectEqual([...again.owned].sort(), ofA, 'partitions after the restart')
-  await (client.staticsLeave ? again.die() : scene.leave(again))
+  await (client.staticsLeave ? again.kill() : scene.leave(again))
   const third = scene.join('a for the third time', { instance: 'instance-a', sessionMs })
-  await scene.shared([third, b])
+  await scene.members.untilBalanced()
   expectEqual([[...third.owned].sort(), [...b.owned].sort()], [ofA, ofB], 'partitions after the second restart')
-  await scene.stream.stop()
-  await scene.caughtUp()
-  scene.expectPromises({ doubled: Number.POSITIVE_INFINITY })
+  await scene.verify()
   expectEqual(moves(b), noticed, 'rebalances the other member noticed')
 }
 
@@ -195,13 +155,13 @@ const moves = (member: Member) =>
 async function cooperative(scene: Scene, client: GroupClient): Promise<void> {
   const orders = { assignor: client.cooperative! }
   const first = scene.join('first', orders)
-  await scene.shared([first])
+  await scene.members.untilBalanced()
   scene.stream.flow(FLOW_MS)
   const second = scene.join('second', orders)
-  await scene.shared([first, second])
+  await scene.members.untilBalanced()
   const kept = [...first.owned]
-  const third = scene.join('third', orders)
-  await scene.shared([first, second, third])
+  scene.join('third', orders)
+  await scene.members.untilBalanced()
   const lastKept = kept.filter(partition => first.owned.has(partition))
   const revoked = first.events.flatMap(event => (event.kind === 'revoked' ? (event.partitions ?? kept) : []))
   expectEqual(
@@ -210,11 +170,10 @@ async function cooperative(scene: Scene, client: GroupClient): Promise<void> {
     'partitions that stayed and were revoked on the way',
   )
   await scene.leave(second)
-  await scene.shared([first, third])
-  await scene.stream.stop()
-  await scene.caughtUp()
+  await scene.members.untilBalanced()
+  const repeated = await scene.verify()
   // A client that commits at intervals may start a moved partition a little before its last record.
-  scene.expectPromises({ doubled: client.commitsWhatItGives ? 0 : Number.POSITIVE_INFINITY })
+  if (client.commitsWhatItGives) expectEqual(repeated, 0, 'records that were consumed again')
 }
 
 async function administration(scene: Scene, client: GroupClient): Promise<void> {
@@ -231,7 +190,10 @@ async function administration(scene: Scene, client: GroupClient): Promise<void> 
 
   await scene.stream.send(20)
   const member = scene.join('member')
-  await scene.until('all is committed', async () => [...(await scene.committed()).values()].filter(offset => offset === 20).length === 3)
+  await scene.members.until(
+    'all is committed',
+    async () => [...(await scene.committed()).values()].filter(offset => offset === 20).length === 3,
+  )
   expectTrue(((await ask('groups')) as string[]).includes(group), 'the group is not listed')
   const { state, members } = (await ask('describe')) as { state: string; members: number }
   expectEqual([state, members], ['Stable', 1], 'described')
@@ -239,15 +201,15 @@ async function administration(scene: Scene, client: GroupClient): Promise<void> 
   const refused = await outcomeOf('delete')
   expectTrue(/non.?empty|not empty|NotEmpty|has members/i.test(refused), `the group with a member was to be deleted: it said ${refused}`)
   await member.leave()
-  await scene.until('the group is empty', async () => ((await ask('describe')) as { state: string }).state === 'Empty')
+  await scene.members.until('the group is empty', async () => ((await ask('describe')) as { state: string }).state === 'Empty')
   await scene.stream.send(5)
   if (await has('lag')) expectEqual(await ask('lag'), { 0: 5, 1: 5, 2: 5 }, 'lag')
   if ((await outcomeOf('alter', { 0: 20, 1: 10, 2: 0 })) === 'nothing: it succeeded') {
     expectEqual([...(await scene.committed()).values()], [20, 10, 0], 'committed after the change')
     const again = scene.join('again')
-    await scene.until('the records after the reset', () => records(again) === 5 + 15 + 25)
+    await scene.members.until('the records after the reset', () => records(again) === 5 + 15 + 25)
     await again.leave()
-    await scene.until('the group is empty again', async () => ((await ask('describe')) as { state: string }).state === 'Empty')
+    await scene.members.until('the group is empty again', async () => ((await ask('describe')) as { state: string }).state === 'Empty')
   } else {
     expectTrue(
       (await outcomeOf('alter')).includes('has no operation'),

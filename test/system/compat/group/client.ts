@@ -1,12 +1,11 @@
 // How each client takes part in the checks of consumer groups.
-import { writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { built, ROOT } from '../../../../build/root.ts'
 import { partitionForKey } from '../../../../src/client/engine/sender/partitioner.ts'
-import { type Launch, parseProgramLine } from '../../../harness/member.ts'
-import { run } from '../../../harness/process.ts'
-import { KEYS, PACE_MS, type ProducerLaunch, type ProducerSaying } from '../failover/producer.ts'
+import type { MemberCommand, MemberEvent } from '../../../harness/member.ts'
+import { jsonOf, run } from '../../../harness/process.ts'
+import { verifiableProducer, type WriterCommand, type WriterEvent } from '../../../harness/writer.ts'
 import type { GroupTool, Orders } from './programs/program.ts'
 
 export type MemberOrders = Pick<Orders, 'group' | 'topic' | 'instance' | 'assignor'> & Partial<Pick<Orders, 'sessionMs'>>
@@ -33,16 +32,19 @@ export interface GroupClient {
   readonly dropsAtItsEnd?: boolean
   /** True if its static members leave their group when they stop. */
   readonly staticsLeave?: boolean
-  launch(orders: MemberOrders): Launch
+  launch(orders: MemberOrders): MemberCommand
   /** Produces to a topic with this many partitions, idempotent and with acks=all. */
-  producer(topic: string, partitions: number): ProducerLaunch
+  producer(topic: string, partitions: number): WriterCommand
   readonly tool?: Tool
   /** A console consumer as the only member of a group. Its output has only records. */
-  console?(orders: MemberOrders): Launch
+  console?(orders: MemberOrders): MemberCommand
 }
 
 /** The shortest session that brokers allow by default. */
 export const SESSION_MS = 6000
+/** A producer sends a record every `PACE_MS`, with this many keys in turn. */
+const KEYS = 12
+const PACE_MS = 20
 
 /** Returns a client that runs through a group program (programs/). */
 export function programClient(
@@ -53,10 +55,11 @@ export function programClient(
   const all = (orders: object) => [...args, JSON.stringify({ bootstrap, packages, sessionMs: SESSION_MS, ...orders })]
   return {
     ...client,
-    launch: orders => ({ command, args: all({ op: 'member', ...orders }), env, parse: parseProgramLine }),
+    launch: orders => ({ command, args: all({ op: 'member', ...orders }), env, parse: parseProgramLine<MemberEvent> }),
     producer: topic => ({
       ...{ command, args: all({ op: 'producer', group: '', topic, keys: KEYS, paceMs: PACE_MS }), env },
-      parse: line => parseProgramLine(line) as unknown as ProducerSaying[],
+      keyCount: KEYS,
+      parse: parseProgramLine<WriterEvent>,
     }),
     async tool(op, orders) {
       const { stdout, stderr } = await run(command, all({ op, ...orders }), { env, expect: 'any' })
@@ -67,6 +70,12 @@ export function programClient(
       return result
     },
   }
+}
+
+/** Parses a line of a group program (programs/program.ts). */
+function parseProgramLine<Event>(line: string): Event[] {
+  const { event: kind, ...fields } = jsonOf<{ event?: string }>(line) ?? {}
+  return kind === undefined ? [] : [{ kind, ...fields } as Event]
 }
 
 export const nodeProgram = (name: string): string => built(`test/system/compat/group/programs/${name}.js`)
@@ -110,10 +119,14 @@ export function kcatClient(version: string, bootstrap: string): GroupClient {
       const sent = Array.from({ length: partitions }, (): number[] => [])
       return {
         ...{ command: 'kcat', args: [...connection, ...flags] },
-        line(sequence) {
-          const key = `key-${sequence % KEYS}`
-          sent[partitionForKey(Buffer.from(key), partitions)]!.push(sequence)
-          return `${key}:${sequence}`
+        keyCount: KEYS,
+        input: {
+          everyMs: PACE_MS,
+          line(sequence) {
+            const key = `key-${sequence % KEYS}`
+            sent[partitionForKey(Buffer.from(key), partitions)]!.push(sequence)
+            return `${key}:${sequence}`
+          },
         },
         parse(line) {
           const at = Date.now()
@@ -128,7 +141,7 @@ export function kcatClient(version: string, bootstrap: string): GroupClient {
 
 const placeOf = (match: RegExpExecArray) => ({ partition: Number(match[1]), offset: Number(match[2]) })
 
-function parseKcatLine(line: string): ReturnType<Launch['parse']> {
+function parseKcatLine(line: string): MemberEvent[] {
   const at = Date.now()
   const record = /^record (\d+) (\d+)$/.exec(line)
   if (record !== null) return [{ kind: 'record', at, partition: Number(record[1]), offset: Number(record[2]) }]
@@ -159,16 +172,8 @@ export function javaClient(
       return { command: 'java', args: java('org.apache.kafka.tools.VerifiableConsumer', flags), parse: parseVerifiableLine }
     },
     producer(topic) {
-      const file = join(tmpdir(), `${topic}.properties`)
-      // By default the tool does not retry.
-      writeFileSync(file, 'enable.idempotence=true\nretries=2147483647\n')
-      const flags = ['--bootstrap-server', bootstrap, '--topic', topic, '--acks', '-1', '--repeating-keys', String(KEYS)]
-      flags.push('--throughput', String(1000 / PACE_MS), version.startsWith('3.') ? '--producer.config' : '--command-config', file)
-      return {
-        ...{ command: 'java', args: java('org.apache.kafka.tools.VerifiableProducer', flags) },
-        parse: parseVerifiableAck,
-        ends: [0, 143],
-      }
+      const settingsFile = join(tmpdir(), `${topic}.properties`)
+      return verifiableProducer({ bootstrap, topic, keyCount: KEYS, recordsPerSecond: 1000 / PACE_MS, version, settingsFile, java })
     },
     console: ({ group, topic }) => {
       const flag = version.startsWith('3.') ? '--property' : '--formatter-property'
@@ -188,21 +193,12 @@ interface VerifiableLine {
 }
 
 /** Parses `Partition:0	Offset:12	…`. The tool does not print its assignment. */
-function parseConsoleLine(line: string): ReturnType<Launch['parse']> {
+function parseConsoleLine(line: string): MemberEvent[] {
   const record = /^Partition:(\d+)\tOffset:(\d+)\t/.exec(line)
   return record === null ? [] : [{ kind: 'record', at: Date.now(), ...placeOf(record) }]
 }
 
-function parseVerifiableAck(line: string): ProducerSaying[] {
-  if (!line.startsWith('{"')) return []
-  const said = JSON.parse(line) as { name: string; timestamp: number; value: string; message?: string; partition: number; offset: number }
-  const sequence = Number(said.value)
-  if (said.name === 'producer_send_success')
-    return [{ kind: 'acked', at: said.timestamp, sequence, partition: said.partition, offset: said.offset }]
-  return said.name === 'producer_send_error' ? [{ kind: 'refused', sequence, reason: said.message ?? '' }] : []
-}
-
-function parseVerifiableLine(line: string): ReturnType<Launch['parse']> {
+function parseVerifiableLine(line: string): MemberEvent[] {
   if (!line.startsWith('{"')) return []
   const { timestamp: at, name, success, partitions = [], offsets = [] } = JSON.parse(line) as VerifiableLine
   if (name === 'partitions_assigned' || name === 'partitions_revoked') {

@@ -26,10 +26,6 @@ export class RecordStream {
     return new Map(this.#ends.map((end, partition) => [partition, end]))
   }
 
-  async createTopic(): Promise<void> {
-    await this.#kafka.admin().createTopics([{ name: this.#topic, numPartitions: this.#partitions }])
-  }
-
   /** Sends `count` records to each partition. Resolves when they are acknowledged. */
   async send(count: number): Promise<void> {
     const sent: Promise<void>[] = []

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../../../../build/root.ts'
-import { cacheDirectory, type Installed, isMissing, JAVA_VERSIONS, type Missing } from '../../../harness/install.ts'
+import { cacheDirectory, type Installed, install, isMissing, JAVA_VERSIONS, type Missing, MissingTool } from '../../../harness/install.ts'
 import { run } from '../../../harness/process.ts'
 import { javaArguments } from '../clients/java.ts'
 import { type GroupClient, javaClient, kcatClient, nodeProgram, programClient, sourceProgram } from './client.ts'
@@ -16,6 +16,16 @@ function folderWithAlias(): string {
   mkdirSync(join(folder, 'node_modules'), { recursive: true })
   symlinkSync(KAFKAJS_PACKAGE, join(folder, 'node_modules/kafkajs'), 'junction')
   return folder
+}
+
+/** One client that is installed already. @throws MissingTool */
+export async function groupClient(name: string, bootstrap: string): Promise<GroupClient> {
+  const wanted = (client: string) => client === name
+  const installed = await install(join(ROOT, 'test/system/compat'), { fetch: false, wanted })
+  const [client] = await groupClients(bootstrap, installed, wanted, (_client, _checks, why) => {
+    throw new MissingTool(why)
+  })
+  return client!
 }
 
 export async function groupClients(
