@@ -121,6 +121,15 @@ export const CHECKS: readonly Check[] = [
     unused: UNUSED_BY_FAULTS,
   },
   {
+    name: 'platforms',
+    page: 'reliability',
+    what: 'the packed package on other runtimes, and on emulated systems',
+    commands: [harness('platforms')],
+    unit: 'systems',
+    unused: UNUSED_BY_FAULTS,
+    minutes: 20,
+  },
+  {
     name: 'attack',
     lane: 'alone',
     page: 'reliability',

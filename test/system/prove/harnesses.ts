@@ -13,6 +13,7 @@ export const HARNESSES = {
   'mistakes:chaos': 'test/products/chaos/mistakes/run.ts',
   mutate: 'test/system/mutation/run.ts',
   pictures: 'test/products/console/browser/pictures.ts',
+  platforms: 'test/system/platforms/run.ts',
   registry: 'test/system/compat/registry/run.ts',
   runners: 'test/system/runners/run.ts',
   scenario: 'test/system/scenarios/run.ts',

@@ -1,0 +1,3 @@
+import { exchange } from './exchange.mjs'
+
+await exchange(process.env.KAFKA_BROKERS, 1)
