@@ -5,12 +5,15 @@ import type { Reporter, TestCase, TestModule } from 'vitest/node'
 
 /** These words in a name mark a test that no installation could make run, such as one for another release of Node. */
 const BY_NATURE = 'does not apply'
+/** These words mark a test that the Mac-like conditions keep from running. It must run in every other pass. */
+const NOT_ON_MAC_LIKE = ['(needs /dev/full', '(needs bash', '(needs Linux']
+const ACCEPTED = [BY_NATURE, ...(process.env['MAC_LIKE'] === '1' ? NOT_ON_MAC_LIKE : [])]
 
 export default class SkipReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
     const lines = modules.flatMap(({ children, relativeModuleId }) =>
       [...children.allTests('skipped')]
-        .filter(({ fullName }) => !fullName.includes(BY_NATURE))
+        .filter(({ fullName }) => !ACCEPTED.some(reason => fullName.includes(reason)))
         .map(({ fullName }) => `${relativeModuleId} > ${fullName}\n`),
     )
     appendFileSync(join(process.env['CI_WORK']!, 'skipped'), lines.join(''))

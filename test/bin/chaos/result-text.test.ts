@@ -111,7 +111,7 @@ test('a narrow terminal does not break that command', () => {
 })
 
 test.skipIf(process.platform === 'win32' || spawnSync('bash', ['-c', ':']).error)(
-  'where there is bash, it reads that command as the words that were given',
+  'a shell reads that command as the words that were given (needs bash)',
   () => {
     const words = ['sh', '-c', 'echo "$HOME" \'a\\n\'\n\tls *', '', "it's"]
     const again = commandAgain(words, { check: 'cat `ls`; echo $x' }, 'stop')

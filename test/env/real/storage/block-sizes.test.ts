@@ -16,7 +16,7 @@ test.each([
   expect(await new BlockSizes().of('.', stats)).toBe(bytes)
 })
 
-describe.skipIf(process.platform !== 'linux')('with a Node that has no `frsize` (only Linux has both sizes)', () => {
+describe.skipIf(process.platform !== 'linux')('with a Node that has no `frsize` (needs Linux, which has both sizes)', () => {
   let folder: string
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'ottla-df-'))

@@ -95,7 +95,7 @@ export async function likeWindows(root: string): Promise<Habits> {
     close(descriptor, done)
   }) as typeof fs.close
   syncBuiltinESMExports()
-  Object.defineProperty(process, 'platform', { ...platform, value: 'win32' })
+  Object.defineProperty(process, 'platform', { value: 'win32' })
 
   const habits: Habits = {
     areOpenFilesFixed: false,

@@ -13,7 +13,7 @@ function isReserved(port: number): boolean {
 }
 
 test.runIf(process.platform === 'linux')(
-  'a node that is down keeps its port and refuses connections, until its cluster closes',
+  'a node that is down keeps its port and refuses connections, until its cluster closes (needs Linux)',
   async () => {
     const cluster = await Cluster.open({ nodes: 1 })
     onTestFinished(() => cluster.close())
