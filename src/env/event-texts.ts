@@ -21,6 +21,7 @@ export const EVENT_TEXTS: ReadonlyMap<string, string> = new Map([
   ['joined without a voice: the voters are agreed on', 'joined as an observer: this node is not one of the voters'],
   ['kept the voters that the cluster agreed on', 'ignored controller.quorum.voters: the cluster has other voters'],
   ['left records of another history to the leader', 'truncated records from a discarded metadata history; the leader has them too'],
+  ['the keys for tokens cannot be read', 'could not read the signing keys for OAuth tokens'],
   ['met another history of the metadata', 'found a node with a diverged metadata log'],
   ['proposed an in-sync set', 'proposed an ISR change'],
   ['put off work for the archive', 'postponed archiving'],
