@@ -5,7 +5,7 @@ const round = { epoch: 1, writerId: 'feed0001', number: 4 }
 const bytesOf = (value: unknown) => Buffer.from(JSON.stringify(value))
 
 function answered(payload: Buffer) {
-  return askerOf({ broker: { ask: async () => ({ payload }) } as never })(2, 'resume', { round })
+  return askerOf({ broker: { request: async () => ({ payload }) } as never })(2, 'resume', { round })
 }
 
 test.each([

@@ -59,7 +59,7 @@ describe('a follower', () => {
       await lab.until(() => lab.replica(2).highWatermark === 1)
       let woken = 0
       const before = lab.replica(2).visibleBytes
-      lab.replica(2).fetchWaits.add({ progressed: () => woken++, answer: () => {} } as never, 0)
+      lab.replica(2).fetchWaits.add({ progressed: () => woken++, complete: () => {} } as never, 0)
       await lab.acked(lab.replica(1), lab.append(lab.replica(1), 'b'))
       await lab.until(() => lab.replica(2).highWatermark === 2)
       expect(woken).toBe(1)
