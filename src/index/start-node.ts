@@ -232,8 +232,7 @@ function withListeners({ config: values, users, port, memory }: Settled<typeof S
 
 /** Loads the module for tokens only if a listener needs it. */
 function signedTokens(rules: SignedRules, logger: Logger) {
-  const onKeysMissing = (cause: string) =>
-    logger.log('warn', 'the keys for tokens cannot be read', { url: rules.keysUrl, cause })
+  const onKeysMissing = (cause: string) => logger.log('warn', 'the keys for tokens cannot be read', { url: rules.keysUrl, cause })
   let hasWarned = false
   const onAudienceUnexpected = (audience: string) => {
     const advice = 'if tokens with this audience are meant for this cluster, set sasl.oauthbearer.expected.audience'
