@@ -114,7 +114,7 @@ describe.skipIf(!has('python3', '-c', 'import confluent_kafka'))('the example, w
 })
 
 test.for([
-  ['0', 1, /LOST +without faults: .*key 'charge-\d+'.*Make the idempotency key of/s],
+  ['0', 1, /LOST +without faults: .*key 'charge-\d+'.*Derive the idempotency key from/s],
   ['1', 0, /The guarantee holds/],
 ] as const)(
   'the example with one idempotency key for different orders, with REPAIRED=%s, has exit code %i',
