@@ -159,7 +159,7 @@ test.skipIf(reason !== undefined)(
     expect(statSync(join(old.root, 'var/lib/ottla/meta')).uid).toBe(old.uid)
 
     await old.addArchive()
-    await expect.poll(() => old.type(['ottla cluster status']), { timeout: 60_000 }).toMatch(/Archive: .*mnt\/backup\/ottla, whole/)
+    await expect.poll(() => old.type(['ottla cluster status']), { timeout: 60_000 }).toMatch(/Archive: .*mnt\/backup\/ottla, complete/)
 
     for (const block of blocksOf('Upgrade')) await old.type(block)
     await old.type(['ottla produce orders'], 'four\n')
