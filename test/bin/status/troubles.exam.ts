@@ -38,7 +38,7 @@ test.each([
   expect(endsAt).toBe(Math.floor((validity.now + 400 * DAY_MS) / 1000) * 1000)
   expect(page).toMatch(/^ottla_disk_flush_seconds_count [1-9]/m)
   const { out } = await ottla(['cluster', 'status', '-b', node.bootstrapServers])
-  expect(/The certificate of node 1 \(listener SSL\) (end\w+ on)/.exec(out)?.[1]).toBe(shown)
+  expect(/The certificate of node 1 \(listener SSL\) (expire\w on)/.exec(out)?.[1]).toBe(shown)
   expect(out).toMatch(/ RELEASE\n.* \d+\.\d+\.\d+\+\S+\n/)
 })
 
