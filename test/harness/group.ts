@@ -1,11 +1,10 @@
 // A consumer group on one topic, as its members (member.ts) report it.
-import { assertNoAnomalies, checkGroup } from './history.ts'
+import { assertNoAnomalies, checkGroup, type GroupEvidence } from './history.ts'
 import { Member, type MemberCommand, type MemberEvent } from './member.ts'
 import { type Condition, until } from './until.ts'
 import { longestGapMs } from './writer.ts'
 
-export interface GroupOptions {
-  readonly topic: string
+export interface GroupOptions extends Pick<GroupEvidence, 'topic' | 'keepsPosition'> {
   readonly partitions: number
   /** The limit of each wait. */
   readonly timeoutMs: number
@@ -75,9 +74,9 @@ export class Group implements AsyncDisposable {
 
   /** Call it when nothing is written any more. @returns the number of records that were consumed again @throws Error with the anomalies */
   async verify(endOffsets: EndOffsets): Promise<number> {
-    const { topic, checksOnlySkips } = this.#options
     await this.untilConsumed(endOffsets)
-    assertNoAnomalies(checkGroup({ topic, members: this.#members, endOffsets }).filter(({ kind }) => !checksOnlySkips || kind === 'unseen'))
+    const anomalies = checkGroup({ ...this.#options, members: this.#members, endOffsets })
+    assertNoAnomalies(anomalies.filter(({ kind }) => !this.#options.checksOnlySkips || kind === 'unseen'))
     return this.#records().length - [...endOffsets.values()].reduce((sum, end) => sum + end, 0)
   }
 

@@ -74,6 +74,15 @@ test.each<[what: string, kinds: string[], ...members: MemberEvent[][]]>([
   expect([...new Set(anomalies.map(({ kind }) => kind))]).toEqual(kinds)
 })
 
+test.each([
+  [['poll went back'], [0, 1, 2]],
+  [[], [2]],
+])('a member that must keep its position has the anomalies %j if it reads %j after a rebalance', (kinds, offsets) => {
+  const members = [{ name: 'member', events: [...first, assigned(5), ...reads(5, ...offsets)] }]
+  const anomalies = checkGroup({ topic: 't', members, endOffsets: new Map([[0, 3]]), keepsPosition: true })
+  expect([...new Set(anomalies.map(({ kind }) => kind))]).toEqual(kinds)
+})
+
 test('a stall of one key is not hidden by the acknowledgements of another', () => {
   const acks = [bareAck(0, 100), bareAck(1, 110), bareAck(3, 500), bareAck(2, 900), bareAck(5, 910)]
   expect([0, 905].map(sinceMs => longestGapMs(acks, ({ sequence }) => sequence % 2, sinceMs))).toEqual([800, 410])

@@ -61,13 +61,15 @@ export interface GroupEvidence {
   readonly members: readonly { readonly name: string; readonly events: readonly MemberEvent[] }[]
   /** By partition. */
   readonly endOffsets: ReadonlyMap<number, number>
+  /** A member that gets the same partition again in a rebalance must go on where it was, even beyond its last commit. */
+  readonly keepsPosition?: boolean | undefined
 }
 
 /**
  * Checks that the group got every record, and that each member read only partitions that were assigned to it, without a gap or a repeat.
  * A member must start at or after the last commit that was acknowledged before its assignment.
  */
-export function checkGroup({ topic, members, endOffsets }: GroupEvidence): Anomaly[] {
+export function checkGroup({ topic, members, endOffsets, keepsPosition }: GroupEvidence): Anomaly[] {
   const history: HistoryEvent[] = []
   // Members report only offsets, so these serve as ids.
   const idOf = (partition: number, offset: number) => `record ${partition}@${offset}`
@@ -82,6 +84,7 @@ export function checkGroup({ topic, members, endOffsets }: GroupEvidence): Anoma
   // In generation -1 nothing is assigned.
   const ofGroup = { group: 'the group', since: 0, generation: -1 }
   const generations = new Map<string, number>()
+  const readers = new Map<number, { readonly member: string; readonly generation: number }>()
   history.push({ ...ofGroup, type: 'groupPlanned', shares: new Map() })
   for (const event of inOrder(members)) {
     const { member, at: timeMs } = event
@@ -98,10 +101,11 @@ export function checkGroup({ topic, members, endOffsets }: GroupEvidence): Anoma
       const name = `${topic}-${partition}`
       const generation = generations.get(`${member} ${name}`) ?? -1
       const records = [{ offset, id: idOf(partition, offset), intact: true }]
+      if (!keepsPosition || readers.get(partition)?.member !== member) readers.set(partition, { member, generation })
       history.push(
         { ...ofGroup, type: 'groupAssigned', member, generation, partitions: [name], timeMs },
         { ...ofGroup, type: 'groupGiven', since: generation, partition: name, from: offset, to: offset + 1, timeMs },
-        { type: 'read', topic, partition, reader: `${member} (assignment ${generation})`, records, timeMs },
+        { type: 'read', topic, partition, reader: `${member} (assignment ${readers.get(partition)!.generation})`, records, timeMs },
       )
     }
   }

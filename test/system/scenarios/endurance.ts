@@ -16,7 +16,7 @@ export const endurance = scenario({ rounds: 100, clients: ['ottla', 'ottla-kafka
   await using cluster = await Cluster.start({ folder, brokers: 3 })
   await using load = await Load.start(cluster, [{ topic, partitions, clients: ['ottla'], everyMs: 20 }])
   const commands = await Promise.all(clients.map(async name => (await groupClient(name, cluster.bootstrap)).launch({ topic, group: name })))
-  const groups = clients.map(() => new Group({ topic, partitions, timeoutMs: 60_000 }))
+  const groups = clients.map(() => new Group({ topic, partitions, timeoutMs: 60_000, keepsPosition: true }))
   let memberCount = 0
   const joinAll = () => groups.map((group, i) => group.join(`member ${++memberCount} (${clients[i]})`, commands[i]!))
   for (let i = 0; i < 3; i++) joinAll()
