@@ -2,6 +2,7 @@
 // a broker answers the requests of one connection strictly in order, so the next frame belongs to the oldest request.
 // If its correlation id differs, nothing after it can be trusted. If a request gets no response in time, the connection ends,
 // because the requests behind it would wait too, and only a new connection shows whether the peer is still there.
+// Only a request that waits behind an unrepeatable one (unrepeatable.ts) times out alone.
 
 import { type ClientTls, EnvError, type NetworkEnv, type Socket, type Timer } from '../../env/env.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
@@ -13,6 +14,7 @@ import { withoutStack } from '../../util/assert.ts'
 import { receivesLarge } from '../../util/native/memory.ts'
 import { type ApiVersionTable, CLIENT_SOFTWARE, FIRST_ASKED, highestCommon, readApiVersions } from './api-versions.ts'
 import { FrameReader } from './frames.ts'
+import { UNREPEATABLE_APIS } from './unrepeatable.ts'
 
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024
 const LARGE_RESPONSE_BYTES = 128 * 1024
@@ -387,15 +389,34 @@ export class Connection {
   #checkDeadlines(): void {
     this.#deadlineTimerAtMs = Number.POSITIVE_INFINITY
     const now = this.#env.clock.now()
+    this.#expireBehindUnrepeatable(now)
     const late = this.#pending.find(pending => pending.deadlineMs <= now)
-    if (late !== undefined) {
-      const message = `${formatAddress(this)} did not respond to ${late.name} within ${late.timeoutMs} ms`
-      this.#break(new KafkaError(REQUEST_TIMED_OUT, message))
-    } else if (this.#pending.length > 0) {
+    if (late !== undefined) this.#break(this.#timeoutOf(late))
+    else if (this.#pending.length > 0) {
       const deadlineMs = this.#pending.reduce((earliest, pending) => Math.min(earliest, pending.deadlineMs), Number.POSITIVE_INFINITY)
       this.#watch(this.#onSilence === undefined ? deadlineMs : Math.min(deadlineMs, Math.max(this.#silentAtMs, now + SILENCE_MS)))
       if (this.isSilent) this.#onSilence?.()
     }
+  }
+
+  /**
+   * Rejects late requests that wait behind an unrepeatable one, and keeps their places in the order of responses.
+   * For example, CreateTopics takes 8 s of its 30 s, and the Metadata request that checks on the silent broker has only 5 s.
+   */
+  #expireBehindUnrepeatable(now: number): void {
+    let keptUntilMs = now
+    for (const [i, pending] of this.#pending.entries()) {
+      const { name, deadlineMs, timeoutMs } = pending
+      if (UNREPEATABLE_APIS.has(name)) keptUntilMs = Math.max(keptUntilMs, deadlineMs)
+      if (deadlineMs > now || keptUntilMs === now) continue
+      const extended = { deadlineMs: keptUntilMs, timeoutMs: Math.ceil(timeoutMs + keptUntilMs - deadlineMs) }
+      this.#pending[i] = { ...pending, ...extended, accept: () => {}, reject: () => {} }
+      pending.reject(this.#timeoutOf(pending))
+    }
+  }
+
+  #timeoutOf({ name, timeoutMs }: Pending): KafkaError {
+    return new KafkaError(REQUEST_TIMED_OUT, `${formatAddress(this)} did not respond to ${name} within ${timeoutMs} ms`)
   }
 
   /** Time from which the connection counts as silent if no more bytes arrive. Responses come in order, so the oldest request decides. */

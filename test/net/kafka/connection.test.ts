@@ -6,6 +6,7 @@ import { type BodyRewriter, Connection, type RequestEnd, type SentRequest } from
 import { Produce } from '../../../src/protocol/api/00-produce.ts'
 import { Metadata } from '../../../src/protocol/api/03-metadata.ts'
 import { ApiVersions } from '../../../src/protocol/api/18-api-versions.ts'
+import { CreateTopics } from '../../../src/protocol/api/19-create-topics.ts'
 import { DescribeCluster } from '../../../src/protocol/api/60-describe-cluster.ts'
 import { apiByKey } from '../../../src/protocol/api-table.ts'
 import { ProtocolError, REQUEST_TIMED_OUT, UNSUPPORTED_VERSION } from '../../../src/protocol/errors.ts'
@@ -17,6 +18,7 @@ const RANGES = [
   { apiKey: 3, minVersion: 0, maxVersion: 12 },
   { apiKey: 0, minVersion: 0, maxVersion: 9 },
   { apiKey: 18, minVersion: 0, maxVersion: 4 },
+  { apiKey: 19, minVersion: 2, maxVersion: 7 },
 ]
 const NO_TOPICS = { brokers: [], topics: [] }
 
@@ -230,6 +232,33 @@ describe('requests', () => {
     await long
     world.clock.advance(100)
     await expect(short).rejects.toThrow(/did not respond to Metadata within 100 ms/)
+  })
+
+  test('a request behind an unrepeatable one times out alone, and its late response is dropped', async () => {
+    const { world, socket, connection } = await connect()
+    const change = connection.request(CreateTopics, { topics: [] }, { timeoutMs: 5000 })
+    const short = connection.request(Metadata, { topics: null }, { timeoutMs: 100 })
+    const last = connection.request(Metadata, { topics: null }, { timeoutMs: 5000 })
+    world.clock.advance(100)
+    await expect(short).rejects.toThrow(/did not respond to Metadata within 100 ms/)
+    const [first, second, third] = requestsOn(socket)
+    socket.deliver(Buffer.concat(encodeResponse(CreateTopics, 7, first!.correlationId, { topics: [] })))
+    answerMetadata(socket, second!.correlationId, 'late')
+    answerMetadata(socket, third!.correlationId, 'last')
+    expect(await Promise.all([change, last])).toMatchObject([{ topics: [] }, { clusterId: 'last' }])
+    world.clock.advance(10_000)
+    expect(connection.closed).toBe(false)
+  })
+
+  test('an unrepeatable request ends the connection at its own timeout', async () => {
+    const { world, connection } = await connect()
+    const change = connection.request(CreateTopics, { topics: [] }, { timeoutMs: 5000 })
+    connection.request(Metadata, { topics: null }, { timeoutMs: 100 }).catch(() => undefined)
+    world.clock.advance(4999)
+    expect(connection.closed).toBe(false)
+    world.clock.advance(1)
+    await expect(change).rejects.toThrow(/did not respond to CreateTopics within 5000 ms/)
+    expect(connection.closed).toBe(true)
   })
 
   test('invalid bytes reject all waiting requests and end the connection', async () => {
