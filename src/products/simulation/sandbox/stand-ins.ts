@@ -7,6 +7,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { MessagePort } from 'node:worker_threads'
 import { processWide } from '../../../env/real/process-wide.ts'
 import { callSite } from './call-site.ts'
+import { postponeFinalizers } from './finalizers.ts'
 import { ofIdentity, standInForIdentity } from './identity.ts'
 import { ofNames, ofNetwork, standInForDispatcher, stopRealLookups } from './network/stand-ins.ts'
 import { isInTransport, ofOutput } from './output.ts'
@@ -69,7 +70,15 @@ export function standInDuringRun(): (() => void)[] {
   }
   // Tracing libraries add `performance.now()` to it for the time of day.
   const restoreTimeOrigin = replaceValue(performance, 'timeOrigin', simulated => simulated)
-  return [...standInForIdentity(), standInForDispatcher(), ...stopRealLookups(), restore, restoreExitCode, restoreTimeOrigin]
+  return [
+    ...standInForIdentity(),
+    standInForDispatcher(),
+    ...stopRealLookups(),
+    postponeFinalizers(),
+    restore,
+    restoreExitCode,
+    restoreTimeOrigin,
+  ]
 }
 
 /** Leaves out the functions that only other releases of Node have. */
