@@ -1,5 +1,5 @@
-// A broker is *settling* while it does work that the cluster has given it: it catches up after its start or for a move of replicas, or it
-// carries out a large change of the metadata. Long waits are expected then, and are no evidence that it is slow. A stall still counts.
+// A broker is *settling* while it starts, catches up after its start or for a move of replicas, or carries out a large change of the
+// metadata. Long waits are expected then, and are no evidence that it is slow. A stall still counts.
 import type { Clock } from '../../env/env.ts'
 import { type ImageChange, isDemoted, type MetadataImage, type PartitionImage } from '../../metadata/image/image.ts'
 
@@ -16,8 +16,8 @@ export class Settling {
   #changedCount = 0
   /** Large changes that are not carried out yet. */
   #underWayCount = 0
-  /** Undefined when the broker has caught up. */
-  #catchesUpUntilMs: number | undefined
+  /** The latest end of the catch-up. Infinite until this process is registered, and undefined when the broker has caught up. */
+  #catchesUpUntilMs: number | undefined = Number.POSITIVE_INFINITY
   #untilMs = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, nodeId: number) {
@@ -26,7 +26,8 @@ export class Settling {
   }
 
   get isUnderWay(): boolean {
-    return this.#underWayCount > 0 || this.#changedCount >= LARGE_CHANGE || this.#clock.now() < this.#untilMs
+    const hasLargeChange = this.#underWayCount > 0 || this.#changedCount >= LARGE_CHANGE
+    return hasLargeChange || this.#catchesUpUntilMs !== undefined || this.#clock.now() < this.#untilMs
   }
 
   applied(changes: readonly ImageChange[]): void {
@@ -49,9 +50,10 @@ export class Settling {
       })
     }
     this.#changedCount = 0
-    if (this.#catchesUpUntilMs === undefined) return
-    if (this.#clock.now() < this.#catchesUpUntilMs && this.#lags(image)) this.#untilMs = this.#clock.now() + AFTERMATH_MS
-    else this.#catchesUpUntilMs = undefined
+    if (this.#catchesUpUntilMs === undefined || this.#catchesUpUntilMs === Number.POSITIVE_INFINITY) return
+    if (this.#clock.now() < this.#catchesUpUntilMs && this.#lags(image)) return
+    this.#catchesUpUntilMs = undefined
+    this.#untilMs = this.#clock.now() + AFTERMATH_MS
   }
 
   #beginsCatchUp(change: ImageChange): boolean {
@@ -64,6 +66,8 @@ export class Settling {
   #lags({ topics, brokers }: MetadataImage): boolean {
     const id = this.#nodeId
     const isBehind = ({ leader, replicas, isr }: PartitionImage) => leader !== -1 && replicas.includes(id) && !isr.includes(id)
-    return !isDemoted(brokers.get(id)) && [...topics.values()].some(({ partitions }) => partitions.some(isBehind))
+    const broker = brokers.get(id)
+    if (isDemoted(broker)) return false
+    return broker?.fenced === true || [...topics.values()].some(({ partitions }) => partitions.some(isBehind))
   }
 }

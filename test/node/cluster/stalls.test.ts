@@ -291,6 +291,22 @@ slowTest('a leader is demoted if it alone misses heartbeat intervals again and a
   }),
 )
 
+testSeries([300, 600, 1200])('a node is not demoted if it was busy for %d ms again and again while it opened its logs', pauseMs =>
+  withScene({}, async scene => {
+    const { cluster, ids, write, pass } = scene
+    cluster.kill(ids[1], { silent: true })
+    await write()
+    cluster.hangDisk(ids[1], { path: '.log' })
+    const started = cluster.start(ids[1])
+    await pass(1000)
+    await pauseUnderLoad(scene, [ids[1]], pauseMs, 6000 / pauseMs)
+    cluster.healDisk(ids[1])
+    await started
+    await pass(10_000)
+    expect(linesWith(scene, /demoted/)).toEqual([])
+  }),
+)
+
 test('a cluster that was frozen for two minutes during a write resumes within 5 s, and demotes nobody', () =>
   withScene({ partitions: 6 }, async scene => {
     const { cluster, ids, write, pass } = scene
