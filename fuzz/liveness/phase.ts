@@ -219,7 +219,9 @@ function isPossible({ needs }: Probe, image: MetadataImage, victims: readonly Vi
  * True if the coordinator of a transaction cannot reach the leader of its partition, while each of the two has a follower to commit with.
  * No partition's writes wait then, so no leader has to move.
  */
-function areLeadersApart({ needs }: Probe, image: MetadataImage, victims: readonly Victim[]): boolean {
+function areLeadersApart({ needs }: Probe, image: MetadataImage, all: readonly Victim[]): boolean {
+  // A leader goes on committing records while only a write of its metadata hangs.
+  const victims = all.filter(({ outage }) => outage.operations?.path !== '/meta')
   const partitions = needs.map(({ topic, partition }) => image.topics.get(topic)!.partitions[partition]!)
   const commits = ({ leader, isr }: PartitionImage) => isr.filter(id => !isLinkBroken(victims, [leader, id])).length >= MIN_IN_SYNC
   const leaders = partitions.map(({ leader }) => leader)
