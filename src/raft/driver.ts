@@ -5,6 +5,7 @@ import { KafkaError, NOT_CONTROLLER } from '../protocol/errors.ts'
 import { assert, unreachable } from '../util/assert.ts'
 import { AcknowledgedStore, type StoredOffsets } from './acknowledged-store.ts'
 import { committedOf, epochsBefore, epochsOfSnapshot, isLeadersHistory } from './core/history.ts'
+import { wasLargeChange } from './core/large-changes.ts'
 import { isMajoritySilent, isOftenCutOff, majorityFollowedAt } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
 import { type ChangeRefusal, refusalOf, type VoterChange } from './core/membership.ts'
@@ -103,6 +104,8 @@ export class RaftDriver implements Quorum {
   #leadership: Leadership
   #committedOffset = 0
   #committedEpoch = 0
+  /** The log end offset at the start. Only this node replays the entries below it, so that is no large change for the others. */
+  #replayEndOffset = 0
   /** The proposals of the current turn of the event loop. They are appended together. */
   #proposals: (readonly Uint8Array[])[] = []
   #proposedCount = 0
@@ -231,6 +234,7 @@ export class RaftDriver implements Quorum {
     assert(this.#phase === 'new', `cannot start the Raft driver: it is already ${this.#phase}`)
     this.#phase = 'running'
     this.#listener = listener
+    this.#replayEndOffset = this.#state.log.endOffset
     const snapshot = this.#loadedSnapshot
     this.#loadedSnapshot = undefined
     if (snapshot !== undefined) this.#loadSnapshot(snapshot)
@@ -536,6 +540,8 @@ export class RaftDriver implements Quorum {
 
   #deliverCommitted(endOffset: number): void {
     if (endOffset <= this.#committedOffset) return
+    const beganMs = this.#env.clock.now()
+    const isReplay = this.#committedOffset < this.#replayEndOffset
     let entries: CommittedEntry[] = []
     const batches = this.#tail.between(this.#committedOffset, endOffset)
     for (const [index, batch] of batches.entries()) {
@@ -558,6 +564,7 @@ export class RaftDriver implements Quorum {
     }
     assert(this.#committedOffset === endOffset, `high watermark ${endOffset} is inside a batch that ends at ${this.#committedOffset}`)
     this.#tail.trim(batch => this.#canEvict(batch))
+    if (!isReplay && wasLargeChange(this.#state, this.#env.clock.now() - beganMs)) this.#step({ type: 'largeChange' })
   }
 
   /** True if the batch can be dropped from memory: it is committed and flushed, and either readable from disk or before the log start. */

@@ -115,7 +115,7 @@ export type RaftEvent =
   | { readonly type: 'hinted'; readonly epoch: number; readonly leaderId: number; readonly committedOffset: number }
   /** Makes a leader check now that a majority still follows it (`majorityFollowedAt` in core/leading.ts). */
   | { readonly type: 'probe' }
-  /** The controller is about to compute a large metadata change, which may block the event loop (core/large-changes.ts). */
+  /** The controller is about to compute a large metadata change, or this node has just applied one (core/large-changes.ts). */
   | { readonly type: 'largeChange' }
   /** Discards this node's log if it conflicts with the leader's history (core/history.ts). `voters` are the quorum's initial voters. */
   | { readonly type: 'historyGivenUp'; readonly voters: readonly Voter[] }

@@ -71,6 +71,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [125, 'a controller that keeps its quorum, and is cut off from the brokers'],
     [810225, 'a demoted broker beside two whose link stalls'],
     [810794, 'a follower that gets no large packets, beside slow disks'],
+    [5560230, 'a coordinator that is cut off from a leader, and commits while a write of its metadata hangs'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })
@@ -79,6 +80,15 @@ describe('a cluster with faults keeps its guarantees', () => {
     const result = await simulate(118, overloadPlanOf(118))
     expect(reasonsOf(result)).toEqual([])
     expect(result.troubles['calm overloads']).toBe(1)
+  })
+
+  test.each([
+    [5550034, 'the work of each fencing keeps all brokers silent'],
+    [5550120, 'a change of few partitions blocks each voter for seconds'],
+  ])('overload seed %d, in which %s, settles', async seed => {
+    const result = await simulate(seed, overloadPlanOf(seed))
+    expect(reasonsOf(result)).toEqual([])
+    expect(result.troubles['overloads beyond the bound']).toBe(1)
   })
 
   test('a seed gives the same result twice', async () => {
