@@ -363,19 +363,21 @@ export class RealSocket implements Socket {
       // Node runs this after the current callback and its microtasks.
       if (this.#corked) nextTick(this.#uncork)
     }
-    if (chunks.length > 1 && sizeBytes <= JOIN_BYTES) socket.write(Buffer.concat(chunks))
-    else for (const chunk of chunks) if (chunk.length > 0) socket.write(chunk)
+    this.#enqueue(chunks.length !== 1 && sizeBytes <= JOIN_BYTES ? [Buffer.concat(chunks)] : chunks, done)
     if (goesAtOnce) socket.uncork()
-    if (done !== undefined) this.#whenDone(done)
     if (socket.writableLength <= this.#highWaterBytes) return true
     this.#full = true
     return false
   }
 
-  /** Node calls back for an empty write when all earlier writes have been sent. If the socket fails, `done` is called when it closes. */
-  #whenDone(done: () => void): void {
-    this.#undone.push(done)
-    this.#socket.write(NO_BYTES, this.#finishOldest)
+  /** Node calls back for the last chunk when all have been sent. If the socket fails, `done` is called when it closes. */
+  #enqueue(chunks: readonly Uint8Array[], done: (() => void) | undefined): void {
+    if (done !== undefined) this.#undone.push(done)
+    for (let i = 0; i < chunks.length; i++) {
+      const chunk = chunks[i]!
+      if (done !== undefined && i === chunks.length - 1) this.#socket.write(chunk, this.#finishOldest)
+      else if (chunk.length > 0) this.#socket.write(chunk)
+    }
   }
 
   readonly #finishOldest = (): void => {
@@ -409,8 +411,6 @@ export class RealSocket implements Socket {
     this.#socket.destroy()
   }
 }
-
-const NO_BYTES = Buffer.alloc(0)
 
 function sizeOf(chunks: readonly Uint8Array[]): number {
   let size = 0

@@ -96,7 +96,7 @@ function wrote(log: LogState, group: WriteGroup): void {
   segment.writtenBytes += sizeBytes
   writer.totalWrittenBytes += sizeBytes
   writer.unflushedBytes += sizeBytes
-  if (writer.dirty[writer.dirty.length - 1] !== segment) writer.dirty.push(segment)
+  if (writer.dirty.at(-1) !== segment) writer.dirty.push(segment)
   writer.writtenOffset = group.endOffset
   log.hotTail.wrote(group)
   maybeFlush(log)

@@ -101,7 +101,7 @@ export function openWriter(endOffset: number): WriterState {
 /** Queues batches that were just appended to `segment`, and retains their buffer. Consecutive chunks are merged into one write. */
 export function enqueue(writer: WriterState, segment: Segment, chunk: Buffer, bufferRef: BufferRef | undefined, baseOffset: number): void {
   const { endOffset } = segment
-  const last = writer.queue[writer.queue.length - 1]
+  const last = writer.queue.at(-1)
   bufferRef?.retain()
   if (last === undefined || last.segment !== segment || last.sizeBytes + chunk.length > WRITE_BYTES) {
     writer.queue.push({

@@ -72,10 +72,7 @@ export class RpcFrameReader {
     let p = 0
     while (p < chunk.length) {
       if (this.#payload === undefined) {
-        const count = Math.min(HEAD_BYTES - this.#headFilled, chunk.length - p)
-        chunk.copy(this.#head, this.#headFilled, p, p + count)
-        this.#headFilled += count
-        p += count
+        while (this.#headFilled < HEAD_BYTES && p < chunk.length) this.#head[this.#headFilled++] = chunk[p++]!
         if (this.#headFilled >= LENGTH_BYTES) this.#checkLength()
         if (this.#headFilled < HEAD_BYTES) return
         this.#payload = this.#memoryFor(this.#payloadBytes())

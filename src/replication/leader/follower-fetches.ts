@@ -274,8 +274,8 @@ class Session {
       return
     }
     try {
-      const range = { offset: position.fetchOffset, endOffset: log.writtenOffset, maxBytes, minOneBatch }
-      const slice = log.read({ ...range, withEmpty: true, memory: this.#memory })
+      const { fetchOffset: offset } = position
+      const slice = log.read({ offset, endOffset: log.writtenOffset, maxBytes, minOneBatch, withEmpty: true, memory: this.#memory })
       if (slice instanceof Promise) slice.then(take).catch(refuse)
       else take(slice)
     } catch (error) {

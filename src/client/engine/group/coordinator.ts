@@ -124,7 +124,7 @@ export class GroupCoordinator {
     return this.#changes
   }
 
-  /** Makes the next request check up the coordinator again. */
+  /** Makes the next request look up the coordinator again. */
   forget(): void {
     this.#changes++
     this.#address = undefined

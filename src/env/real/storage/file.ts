@@ -91,8 +91,8 @@ export class RealFile implements DiskFile {
     this.#size = Math.max(this.#size, position + sizeBytes)
     this.#underWay++
     const { breaker, secondCore } = this.#world
-    const isForPool = sizeBytes > SYNC_BYTES || (sizeBytes >= SECOND_CORE_FROM_BYTES && secondCore.isWanted())
-    if (!isForPool && !this.#busy && breaker.allowsSync()) {
+    const isForPool = !breaker.allowsSync() || sizeBytes > SYNC_BYTES || (sizeBytes >= SECOND_CORE_FROM_BYTES && secondCore.isWanted())
+    if (!isForPool && !this.#busy) {
       this.#settle(done, this.#writeNow(chunks, position, sizeBytes))
       return
     }
@@ -210,12 +210,15 @@ export class RealFile implements DiskFile {
       done()
       return
     }
-    fs.writev(this.#descriptor, vector, remaining.position, (error, count) => {
+    const written = (error: Error | null, count: number) => {
       if (error !== null) return done(envError(error, `write to ${this.#path}`))
       if (count === 0) return done(this.#shortWrite())
       remaining.advance(count)
       this.#writeChunks(remaining, done)
-    })
+    }
+    // Node's native side reads a list slowly, even one with a single chunk.
+    if (vector.length === 1) fs.write(this.#descriptor, vector[0]!, 0, vector[0]!.length, remaining.position, written)
+    else fs.writev(this.#descriptor, vector, remaining.position, written)
   }
 
   #writeNow(chunks: readonly Uint8Array[], position: number, sizeBytes: number): EnvError | undefined {
