@@ -15,7 +15,7 @@ Options of all simulators:
   --seeds A..B        default: 1..20; or --seed N
   --jobs N            run in N processes
   --minutes M         start no seed after this time
-  --twice K           run every Kth seed twice, and compare the events (default: 10; 0: none)
+  --twice K           run every Kth seed twice, and compare the events (default: each; 0: none)
   --trace             print each event
   --bail              stop each process at its first failure, and do not shrink it
 Options of some:
@@ -71,7 +71,7 @@ process.on('unhandledRejection', error => {
 
 const options: RunOptions = {
   command: ['npm run sim --', name, ...own.map(key => (WITHOUT_VALUE.test(key) ? `--${key}` : `--${key} ${given.get(key)}`))].join(' '),
-  twice: numbers('twice')?.[0] ?? 10,
+  twice: numbers('twice')?.[0] ?? 1,
   bail: given.has('bail'),
   print: console.log,
   ...(given.has('trace') && { trace: console.log }),
