@@ -15,7 +15,8 @@ const [topic, partitions] = ['orders', 6]
 export const endurance = scenario({ rounds: 100, clients: ['ottla', 'ottla-kafkajs'] }, async ({ rounds, clients, folder }) => {
   await using cluster = await Cluster.start({ folder, brokers: 3 })
   await using load = await Load.start(cluster, [{ topic, partitions, clients: ['ottla'], everyMs: 20 }])
-  const commands = await Promise.all(clients.map(async name => (await groupClient(name, cluster.bootstrap)).launch({ topic, group: name })))
+  const launch = async (name: string) => (await groupClient(name, cluster.bootstrap)).launch({ topic, group: name, autoCommitMs: 200 })
+  const commands = await Promise.all(clients.map(launch))
   const groups = clients.map(() => new Group({ topic, partitions, timeoutMs: 60_000, keepsPosition: true }))
   let memberCount = 0
   const joinAll = () => groups.map((group, i) => group.join(`member ${++memberCount} (${clients[i]})`, commands[i]!))

@@ -8,7 +8,7 @@ import { jsonOf, run } from '../../../harness/process.ts'
 import { verifiableProducer, type WriterCommand, type WriterEvent } from '../../../harness/writer.ts'
 import type { GroupTool, Orders } from './programs/program.ts'
 
-export type MemberOrders = Pick<Orders, 'group' | 'topic' | 'instance' | 'assignor'> & Partial<Pick<Orders, 'sessionMs'>>
+export type MemberOrders = Pick<Orders, 'group' | 'topic' | 'instance' | 'assignor' | 'autoCommitMs'> & Partial<Pick<Orders, 'sessionMs'>>
 export type Tool = (op: keyof GroupTool, orders: Pick<Orders, 'group' | 'topic' | 'offsets'>) => Promise<unknown>
 
 export interface GroupClient {

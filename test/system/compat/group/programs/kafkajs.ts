@@ -1,4 +1,4 @@
-// kafkajs 2.2.4: eager, with its own round-robin assignor, and no static members. Commits after each batch.
+// kafkajs 2.2.4: eager, with its own round-robin assignor, and no static members.
 import { brokers, fail, type GroupTool, load, orders, produceInTurn, say, serve } from './program.ts'
 
 interface KafkaJs {
@@ -9,12 +9,15 @@ interface Batch {
   partition: number
   messages: { offset: string }[]
 }
+interface Payload {
+  memberAssignment: Record<string, number[]>
+  error: Error
+  restart: boolean
+  topics: { partitions: { partition: number | string; offset: string }[] }[]
+}
 interface Consumer {
-  events: { GROUP_JOIN: string; REBALANCING: string; CRASH: string }
-  on(
-    event: string,
-    listener: (e: { payload: { memberAssignment: Record<string, number[]>; error: Error; restart: boolean } }) => void,
-  ): void
+  events: { GROUP_JOIN: string; REBALANCING: string; CRASH: string; COMMIT_OFFSETS: string }
+  on(event: string, listener: (e: { payload: Payload }) => void): void
   connect(): Promise<void>
   subscribe(o: object): Promise<void>
   run(o: object): Promise<void>
@@ -35,7 +38,7 @@ interface Admin {
   deleteGroups(groups: string[]): Promise<unknown>
 }
 
-const { group, topic, sessionMs } = orders
+const { group, topic, sessionMs, autoCommitMs } = orders
 const { Kafka, logLevel } = load<KafkaJs>('kafkajs')
 const retry = { initialRetryTime: 100, maxRetryTime: 1000, retries: 5 }
 const kafka = new Kafka({ clientId: 'compat-kafkajs', brokers, logLevel: logLevel.NOTHING, retry })
@@ -57,7 +60,24 @@ async function member(): Promise<() => Promise<void>> {
   consumer.on(consumer.events.CRASH, ({ payload: { error, restart } }) => restart || fail(error))
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
-  await consumer.run({
+  await (autoCommitMs === undefined ? runWithManualCommits(consumer) : runWithAutoCommit(consumer))
+  return () => consumer.disconnect()
+}
+
+function runWithAutoCommit(consumer: Consumer): Promise<void> {
+  consumer.on(consumer.events.COMMIT_OFFSETS, ({ payload }) => {
+    for (const { partition, offset } of payload.topics.flatMap(({ partitions }) => partitions))
+      say({ event: 'committed', partition: Number(partition), offset: Number(offset) })
+  })
+  return consumer.run({
+    autoCommitInterval: autoCommitMs,
+    eachMessage: async ({ partition, message }: { partition: number; message: { offset: string } }) =>
+      say({ event: 'record', partition, offset: Number(message.offset) }),
+  })
+}
+
+function runWithManualCommits(consumer: Consumer): Promise<void> {
+  return consumer.run({
     autoCommit: false,
     async eachBatch({ batch, resolveOffset, isStale, isRunning }: BatchTools) {
       let last = -1
@@ -80,7 +100,6 @@ async function member(): Promise<() => Promise<void>> {
       say({ event: 'committed', partition: batch.partition, offset: last + 1 })
     },
   })
-  return () => consumer.disconnect()
 }
 
 interface BatchTools {

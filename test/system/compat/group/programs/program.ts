@@ -16,6 +16,8 @@ export interface Orders {
   readonly instance?: string
   /** Kafka's name of the assignor. Default: the client's own choice. */
   readonly assignor?: string
+  /** Only kafkajs: the client commits by itself at this interval. Default: the program commits after each batch. */
+  readonly autoCommitMs?: number
   /** Number of keys of a producer, which take turns. */
   readonly keys?: number
   readonly paceMs?: number
