@@ -7,7 +7,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { LocalKafka } from '../test/harness/apache-kafka.ts'
-import { type Broker, CLI, cliOf, localClusterPids, ottla, settingFlags, startBroker } from '../test/harness/broker.ts'
+import {
+  type Broker,
+  CLI,
+  cliOf,
+  localClusterPids,
+  ottla,
+  settingFlags,
+  startBroker,
+  WITHOUT_CERTIFICATES,
+} from '../test/harness/broker.ts'
 import { Cluster } from '../test/harness/cluster.ts'
 import { until, type Watched } from '../test/harness/until.ts'
 import { KAFKA_VERSION, type PeerName } from './results.ts'
@@ -64,8 +73,7 @@ export async function stopAll(): Promise<void> {
   }
 }
 
-/** With NODE_EXTRA_CA_CERTS, Node 20 parses all certificates in that file, which takes longer than the rest of Node's start. */
-export const BROKER_ENV = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }
+export const BROKER_ENV = { ...process.env, ...WITHOUT_CERTIFICATES }
 /** Kafka's value for "never": records are acknowledged when they are in the page cache. */
 export const NEVER = '9223372036854775807'
 
@@ -195,7 +203,7 @@ export async function listening(port: number, running: readonly Watched[] = []):
     const socket = connect({ host: '127.0.0.1', port })
     return once(socket, 'connect').finally(() => socket.destroy())
   }
-  await until(`port ${port} accepts connections`, accepts, { timeoutMs: 180_000, everyMs: 2, running })
+  await until(`port ${port} accepts connections`, accepts, { timeoutMs: 120_000, everyMs: 2, running })
 }
 
 export function pause(ms: number): Promise<void> {

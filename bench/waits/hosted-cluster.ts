@@ -14,6 +14,7 @@ export async function startCluster(bench: Bench, peer: PeerName, options: Omit<C
   return Cluster.start({
     ...options,
     brokers: BROKERS.length,
+    timeoutMs: 120_000,
     env: BROKER_ENV,
     args: ['--console', 'off'],
     ...(peer === 'kafka' && { kafka: await localKafka(), settings: ['min.insync.replicas=2'] }),

@@ -35,9 +35,9 @@ export interface ClusterOptions extends StartOptions {
   readonly disk?: (id: number) => string
   /** Runs Apache Kafka instead of Ottla. */
   readonly kafka?: LocalKafka
+  /** The limit of each wait that names none. Default: three minutes. */
+  readonly timeoutMs?: number
 }
-
-const TIMEOUT_MS = 180_000
 
 export class Cluster implements AsyncDisposable {
   readonly options: ClusterOptions
@@ -130,16 +130,16 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Fails as soon as a node exits by itself. */
-  until<T>(what: string, condition: Condition<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
+  until<T>(what: string, condition: Condition<T>, timeoutMs = this.options.timeoutMs ?? 180_000): Promise<T> {
     return until(what, condition, { timeoutMs, everyMs: 50, running: [this] })
   }
 
-  async untilServing(timeoutMs = TIMEOUT_MS): Promise<void> {
+  async untilServing(timeoutMs?: number): Promise<void> {
     await this.until('all brokers respond', () => Promise.all(this.addresses.map(partitionsAt)), timeoutMs)
   }
 
   /** Waits until each broker reports all replicas in sync, and each separate controller fetches the metadata log. */
-  untilInSync(timeoutMs = TIMEOUT_MS): Promise<Partition[]> {
+  untilInSync(timeoutMs?: number): Promise<Partition[]> {
     const sinceMs = Date.now()
     const poll = async () => {
       const reports = await Promise.all(this.addresses.map(partitionsAt))

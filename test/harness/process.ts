@@ -15,7 +15,7 @@ export interface Finished {
 export interface RunOptions {
   readonly stdin?: string | Buffer
   readonly timeoutMs?: number
-  readonly env?: Readonly<Record<string, string>>
+  readonly env?: NodeJS.ProcessEnv
   readonly cwd?: string
   /** Exit codes that count as success. Default: only 0. With `any` the caller checks the exit code. */
   readonly expect?: readonly number[] | 'any'
