@@ -122,6 +122,7 @@ export const CHECKS: readonly Check[] = [
   },
   {
     name: 'platforms',
+    lane: 'alone',
     page: 'reliability',
     what: 'the packed package on other runtimes, and on emulated systems',
     commands: [harness('platforms')],
