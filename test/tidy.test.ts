@@ -33,18 +33,19 @@ const everything = [...sources, ...filesUnder('test'), ...filesUnder('bench')]
 const text = new Map(everything.map(path => [path, readFileSync(join(root, path), 'utf8')]))
 
 /** Blanks comments and string contents so that a word in prose is no match; line numbers stay. */
-function codeOf(path: string): string {
-  return text
-    .get(path)!
-    .replace(
-      /\/\*[\s\S]*?\*\/|(?<!:)\/\/[^\n]*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|\$\{(?:[^{}]|\{[^{}]*\})*\}|[^`\\])*`/g,
-      match =>
-        match.startsWith('`')
-          ? // interpolations are code
-            (match.match(/\$\{(?:[^{}]|\{[^{}]*\})*\}/g) ?? []).join(' ') + '\n'.repeat((match.match(/\n/g) ?? []).length)
-          : match.replace(/[^\n]/g, ' '),
-    )
+function withoutProse(source: string): string {
+  return source.replace(
+    /\/\*[\s\S]*?\*\/|(?<!:)\/\/[^\n]*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|\$\{(?:[^{}]|\{[^{}]*\})*\}|[^`\\])*`/g,
+    match =>
+      match.startsWith('`')
+        ? // interpolations are code
+          (match.match(/\$\{(?:[^{}]|\{[^{}]*\})*\}/g) ?? []).join(' ') + '\n'.repeat((match.match(/\n/g) ?? []).length)
+        : match.replace(/[^\n]/g, ' '),
+  )
 }
+
+const code = new Map(sources.map(path => [path, withoutProse(text.get(path)!)]))
+const codeOf = (path: string) => code.get(path) ?? withoutProse(text.get(path)!)
 
 interface Import {
   readonly target: string

@@ -4,13 +4,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { isIn } from '../../src/protocol/compile-decode.ts'
 import type { Fields, Layout } from '../../src/protocol/schema.ts'
+import { series } from '../series.ts'
 import { type Answer, askKafka, type Case, classPath } from './kafka-classes.ts'
 import { KAFKA_VERSION } from './kafka-jars.ts'
 import { absentValue, encode, GOLDEN_SEEDS, randomValue, type Subject, subjects } from './random-value.ts'
 
 const jars = await classPath()
 const reason = 'missing' in jars ? jars.missing : undefined
-const SEEDS = [...GOLDEN_SEEDS, 'java 1', 'java 2']
+const SEEDS = series([...GOLDEN_SEEDS, 'java 1', 'java 2'])
 
 describe.skipIf(reason !== undefined)(`bytes of Kafka ${KAFKA_VERSION}${reason === undefined ? '' : ` (skipped: ${reason})`}`, () => {
   test('Kafka reads the same values from our bytes, writes the same bytes, and we read those, for every message and version', () => {

@@ -2,6 +2,7 @@
 // The next process must have all entries that were delivered, only whole proposals, and must lead in an epoch that was never used.
 import { expect, test } from 'vitest'
 import { SimWorld } from '../../src/env/virtual/world.ts'
+import { series } from '../series.ts'
 import { openOneVoter } from './one-voter.ts'
 import { payloads, Recorder } from './recorder.ts'
 
@@ -108,7 +109,7 @@ test.each([
 })
 
 test('two crashes in a row while starting, a kill and then a power cut, at every pair of events', async () => {
-  for (let pair = 0; pair < 24 * 24; pair++) {
+  for (const pair of series([...Array(24 * 24).keys()])) {
     const world = new SimWorld(pair)
     const epochs: number[] = []
     for (const [at, power] of [

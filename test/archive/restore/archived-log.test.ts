@@ -9,6 +9,7 @@ import { readProducerBatch } from '../../../src/log/batches/producer-batch.ts'
 import * as batch from '../../../src/protocol/batch.ts'
 import { encodeBatch } from '../../../src/protocol/records.ts'
 import { encryptedObjects, STORED_BLOCK_BYTES } from '../../../src/security/encrypted-objects.ts'
+import { series } from '../../series.ts'
 import { grown, SmallArchive } from '../small-archive.ts'
 
 const ID = { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0 }
@@ -68,7 +69,7 @@ describe('batches', () => {
 
   test('any flipped bit costs exactly its batch', async () => {
     const log = await archived([written])
-    for (const bit of range(0, 8 * log.sizeBytes)) {
+    for (const bit of series(range(0, 8 * log.sizeBytes))) {
       await log.flip(bit)
       expect(await missingOf(log, written), `bit ${bit}`).toEqual([Math.floor(bit / 8 / size)])
     }
