@@ -13,9 +13,10 @@
 // - dist/bundle/LICENSES.txt: the licences of the packages in them.
 // - an entry file and a declaration file for each entry point (entry-points.ts).
 // - packages/kafkajs/dist (kafkajs-package.ts).
+// Without --force, it leaves them as they are if their inputs have not changed.
 // With --harnesses, it then compiles the programs in bench, fuzz and test.
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Plugin, rolldown } from 'rolldown'
@@ -28,10 +29,13 @@ import { licencesOf } from './licences.ts'
 import { bundlePortableCodecs } from './portable-codecs.ts'
 import { bundleProgram } from './program.ts'
 import { bundleSimulation } from './simulation-script.ts'
+import { stampOf } from './version.ts'
 
 const DIST = dirname(dirname(fileURLToPath(import.meta.url)))
 const ROOT = dirname(DIST)
 const BUNDLE = join(DIST, 'bundle')
+/** Written last, so that an interrupted build is repeated. */
+const STAMP_FILE = join(BUNDLE, 'stamp')
 const GOSSIP_FILE = join(ROOT, 'src/index/gossip-thread.ts')
 /** Parts that most processes never use. Each is a script of its own. */
 const LATE_SCRIPTS = [
@@ -93,34 +97,44 @@ function ascii(code: string): string {
   return code.replace(/[^\0-\x7f]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
-// These files tell Node which of the compiled files are CommonJS.
-for (const file of ['bin/package.json', 'bin/commands/package.json']) copyFileSync(join(ROOT, file), join(DIST, file))
-rmSync(BUNDLE, { recursive: true, force: true })
-mkdirSync(BUNDLE, { recursive: true })
-const client = await bundleClient(ROOT, refuse)
-const simulation = await bundleSimulation(ROOT, refuse)
-const plugins = [lateScripts, browserProgramBeside(ROOT), drawingPagesBeside(ROOT), client.sharedBy('./client.cjs')]
-const program = await bundleProgram(ROOT, { parts: simulation.taken, plugins, onwarn: refuse })
-const codecs = await bundlePortableCodecs(ROOT, refuse)
-// Names and line breaks stay in all scripts, so that stack traces can be read without a source map.
-writeFileSync(join(BUNDLE, 'client.cjs'), ascii(client.code))
-writeFileSync(join(BUNDLE, 'ottla.cjs'), ascii(program.node))
-writeFileSync(join(BUNDLE, 'tools.cjs'), ascii(program.tools))
-writeFileSync(join(BUNDLE, 'simulation.cjs'), ascii(simulation.code))
-writeFileSync(join(BUNDLE, 'typescript.cjs'), ascii(simulation.compiler))
-writeFileSync(join(BUNDLE, 'codecs.cjs'), ascii(codecs.code))
-const modules = [
-  ...codecs.modules,
-  ...client.modules,
-  ...program.modules,
-  ...(await Promise.all(LATE_SCRIPTS.map(script => bundleLateScript(script, client)))).flat(),
-  ...simulation.modules,
-  ...(await bundleGossip()),
-  ...(await bundleBrowser()),
-]
-writeFileSync(join(BUNDLE, 'LICENSES.txt'), licencesOf(modules, readFileSync(join(ROOT, 'LICENSE'), 'utf8')))
-await writeEntries(DIST, client)
-writeKafkajsPackage(DIST)
+async function bundleAll(): Promise<void> {
+  // These files tell Node which of the compiled files are CommonJS.
+  for (const file of ['bin/package.json', 'bin/commands/package.json']) copyFileSync(join(ROOT, file), join(DIST, file))
+  rmSync(BUNDLE, { recursive: true, force: true })
+  mkdirSync(BUNDLE, { recursive: true })
+  const client = await bundleClient(ROOT, refuse)
+  const simulation = await bundleSimulation(ROOT, refuse)
+  const plugins = [lateScripts, browserProgramBeside(ROOT), drawingPagesBeside(ROOT), client.sharedBy('./client.cjs')]
+  const program = await bundleProgram(ROOT, { parts: simulation.taken, plugins, onwarn: refuse })
+  const codecs = await bundlePortableCodecs(ROOT, refuse)
+  // Names and line breaks stay in all scripts, so that stack traces can be read without a source map.
+  writeFileSync(join(BUNDLE, 'client.cjs'), ascii(client.code))
+  writeFileSync(join(BUNDLE, 'ottla.cjs'), ascii(program.node))
+  writeFileSync(join(BUNDLE, 'tools.cjs'), ascii(program.tools))
+  writeFileSync(join(BUNDLE, 'simulation.cjs'), ascii(simulation.code))
+  writeFileSync(join(BUNDLE, 'typescript.cjs'), ascii(simulation.compiler))
+  writeFileSync(join(BUNDLE, 'codecs.cjs'), ascii(codecs.code))
+  const modules = [
+    ...codecs.modules,
+    ...client.modules,
+    ...program.modules,
+    ...(await Promise.all(LATE_SCRIPTS.map(script => bundleLateScript(script, client)))).flat(),
+    ...simulation.modules,
+    ...(await bundleGossip()),
+    ...(await bundleBrowser()),
+  ]
+  writeFileSync(join(BUNDLE, 'LICENSES.txt'), licencesOf(modules, readFileSync(join(ROOT, 'LICENSE'), 'utf8')))
+  await writeEntries(DIST, client)
+  writeKafkajsPackage(DIST)
+}
+
+const stamp = stampOf(ROOT)
+const isCurrent = existsSync(STAMP_FILE) && readFileSync(STAMP_FILE, 'utf8') === stamp && existsSync(join(ROOT, 'packages/kafkajs/dist'))
+if (!isCurrent || process.argv.includes('--force')) {
+  await bundleAll()
+  // A file may have been saved meanwhile.
+  if (stampOf(ROOT) === stamp) writeFileSync(STAMP_FILE, stamp)
+}
 if (process.argv.includes('--harnesses'))
   execFileSync(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'build/tsconfig.harnesses.json'], {
     cwd: ROOT,

@@ -26,6 +26,12 @@ export function versionOf(root: string): BuildVersion {
   return { release, version: isUnchanged ? `${release}+${commit}` : `${release}+${commit}.src.${hashOfSources(root)}` }
 }
 
+/** Changes with each input of the bundles: the version, any source file, the compiler's output, the installed packages, and Node. */
+export function stampOf(root: string): string {
+  const others = ['LICENSE', 'dist/product.tsbuildinfo', 'node_modules/.package-lock.json'].map(name => join(root, name))
+  return `${versionOf(root).version} ${process.version} ${hashOf(root, [...sourcesIn(root), ...others])}`
+}
+
 /** The text that stands in the bundles for src/env/version.ts. */
 export function versionSource({ release, version }: BuildVersion): string {
   return `export const RELEASE = ${JSON.stringify(release)}\nexport const VERSION = ${JSON.stringify(version)}\n`
@@ -37,19 +43,27 @@ function git(root: string, ...args: string[]): string | undefined {
   return status === 0 ? stdout.trim() : undefined
 }
 
-/** Line ends and separators of paths do not count, so that the hash is the same on Windows. */
 function hashOfSources(root: string): string {
-  const paths = [...SOURCE_FILES.map(name => join(root, name)), ...SOURCE_FOLDERS.flatMap(name => typeScriptIn(join(root, name)))]
+  return hashOf(root, sourcesIn(root)).slice(0, HASH_LENGTH)
+}
+
+/** Line ends and separators of paths do not count, so that the hash is the same on Windows. */
+function hashOf(root: string, paths: readonly string[]): string {
   const names = paths.filter(path => existsSync(path)).map(path => relative(root, path).replaceAll('\\', '/'))
   const hash = createHash('sha256')
   for (const name of names.sort()) hash.update(`${name}\0${readFileSync(join(root, name), 'utf8').replaceAll('\r\n', '\n')}\0`)
-  return hash.digest('hex').slice(0, HASH_LENGTH)
+  return hash.digest('hex')
 }
 
-function typeScriptIn(folder: string): string[] {
+function sourcesIn(root: string): string[] {
+  return [...SOURCE_FILES.map(name => join(root, name)), ...SOURCE_FOLDERS.flatMap(name => filesIn(join(root, name)))]
+}
+
+/** Without hidden files, such as a Mac's `.DS_Store`. */
+function filesIn(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap(entry => {
+    if (entry.name.startsWith('.') || entry.name === 'node_modules') return []
     const path = join(folder, entry.name)
-    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : typeScriptIn(path)
-    return entry.name.endsWith('.ts') ? [path] : []
+    return entry.isDirectory() ? filesIn(path) : entry.isFile() ? [path] : []
   })
 }

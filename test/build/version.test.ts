@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { versionOf } from '../../build/version.ts'
+import { stampOf, versionOf } from '../../build/version.ts'
 
 const hasGit = spawnSync('git', ['--version']).status === 0
 const { version: release } = JSON.parse(readFileSync('package.json', 'utf8'))
@@ -41,6 +41,15 @@ test.runIf(hasGit)('where git is installed, a build is named by its commit, unle
   expect(versionOf(project('inside another repository', root)).version).toMatch(/\+src\./)
   writeFileSync(join(root, 'src/a.ts'), 'two\n')
   expect(versionOf(root).version).toMatch(new RegExp(`\\+${hash}\\.src\\.[\\da-f]{7}$`))
+})
+
+test.each(['src/a.ts', 'src/page.css', 'LICENSE', 'package-lock.json'])('the bundles are built again after a change of %s', path => {
+  const root = project('one\n')
+  const stamp = stampOf(root)
+  writeFileSync(join(root, 'README.md'), 'no input')
+  expect(stampOf(root)).toBe(stamp)
+  writeFileSync(join(root, path), 'two\n')
+  expect(stampOf(root)).not.toBe(stamp)
 })
 
 test('ottla --version prints the version of package.json with the build', () => {
