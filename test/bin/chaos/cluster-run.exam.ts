@@ -8,12 +8,13 @@ import { chaosSchedule } from '../../../src/products/chaos/cluster-run/schedule.
 import { readClusterFile } from '../../../src/products/local-cluster/cluster-file.ts'
 import { FAULTS } from '../../../src/products/testing/faults/table.ts'
 import { CLI } from '../../harness/broker.ts'
+import { useOwnTemporaryFolder } from '../../own-temporary-folder.ts'
 import { ottla, Running, startBroker } from '../processes.ts'
 
 const left = () => readdirSync(tmpdir()).filter(name => name.startsWith('ottla-chaos-'))
 
 test('a run causes faults under load, checks the records, and deletes its data', { timeout: 300_000 }, async () => {
-  const before = left()
+  useOwnTemporaryFolder()
   const running = new Running(['chaos', 'run', '--seed', '7', '--duration', '4', '--json'])
   const code = await running.exit
   expect(running.out, running.err).toMatch(/^\{/)
@@ -22,7 +23,7 @@ test('a run causes faults under load, checks the records, and deletes its data',
   expect(report.acked).toBeGreaterThan(50)
   expect(report.faults).toMatchObject(chaosSchedule(7, { nodes: 3, durationMs: 4000, faults: FAULTS.slice(0, 4) }))
   expect(report.faults).toHaveLength(1)
-  expect(left()).toEqual(before)
+  expect(left()).toEqual([])
 })
 
 test.each([
@@ -75,9 +76,9 @@ test('a run against a cluster that refuses each write is undecided', { timeout: 
 })
 
 test('a node that ends by itself makes the run fail, even if no client noticed', { timeout: 300_000 }, async () => {
-  const before = left()
+  useOwnTemporaryFolder()
   const running = new Running(['chaos', 'run', '--duration', '1', '--json'])
-  const made = await until(() => left().find(name => !before.includes(name)))
+  const made = await until(() => left()[0])
   const pids = await until(() => {
     const file = readClusterFile(join(tmpdir(), made))
     return file?.nodes.every(({ state }) => state === 'running') && file.nodes.map(({ pid }) => pid!)
@@ -92,9 +93,9 @@ test.runIf(process.platform === 'linux')(
   'a run that was killed leaves no process and no data (Linux only: reads /proc)',
   { timeout: 60_000 },
   async () => {
-    const before = left()
+    useOwnTemporaryFolder()
     const running = new Running(['chaos', 'run', '--faults', 'pause', '--duration', '60'])
-    const made = await until(() => left().find(name => !before.includes(name)))
+    const made = await until(() => left()[0])
     const processes = () =>
       readdirSync('/proc').filter(pid => {
         try {

@@ -10,6 +10,7 @@ import { Kafka } from '../../../src/index/kafka.ts'
 import { Connection } from '../../../src/net/kafka/connection.ts'
 import { type Cluster, startCluster } from '../../../src/products/testing/cluster.ts'
 import { UnregisterBroker } from '../../../src/protocol/api/64-unregister-broker.ts'
+import { useOwnTemporaryFolder } from '../../own-temporary-folder.ts'
 
 const logger = { log: () => {} }
 
@@ -222,17 +223,17 @@ test("data in the caller's directory is kept, and a later cluster continues with
 })
 
 test('data in a temporary directory is deleted', async () => {
-  const before = ottlaFolders()
+  useOwnTemporaryFolder()
   {
     await using cluster = await startCluster({ onDisk: true })
     await sendTo(cluster, ['kept'])
     await cluster.kill(1)
     await cluster.restart(1)
     await cluster.kill(2)
-    expect(ottlaFolders().length).toBe(before.length + 1)
+    expect(ottlaFolders()).toHaveLength(1)
     if (existsSync('/proc/self/fd')) expect(openFiles().length).toBeGreaterThan(0)
   }
-  expect(ottlaFolders()).toEqual(before)
+  expect(ottlaFolders()).toEqual([])
   expect(openFiles()).toEqual([])
 })
 
