@@ -265,6 +265,8 @@ export async function main(): Promise<number> {
       const compilerOptions = {
         strict: true,
         skipLibCheck: false,
+        // Only TypeScript's own declarations, such as those of the DOM.
+        skipDefaultLibCheck: true,
         noEmit: true,
         target: 'es2022',
         types: ['node'],
