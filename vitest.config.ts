@@ -8,6 +8,20 @@ const common = { testTimeout: 30_000, hookTimeout: 30_000, expect: { poll: { tim
 const runsTypeScript = Boolean(Reflect.get(process.features, 'typescript')) && Number.parseInt(process.versions.node, 10) >= 24
 const loader = runsTypeScript ? [] : [`--import=${new URL('test/typescript-loader.mjs', import.meta.url)}`]
 
+const direct = {
+  // Files share their modules: loading a whole node anew for each file took a third of the time.
+  isolate: false,
+  // Node imports the modules itself, so `vi.mock` does not work. Vite loads them slowly, and makes each use of an import a call.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: loader,
+}
+
+/** The time limits of slow tests only end a test that hangs, so they leave room for a busy machine. */
+const slow = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } }
+/** These slow tests run Ottla's own parts on virtual time. */
+const SIMULATED =
+  'test/{archive,broker,client,coordinators,fuzz,log,node/cluster,node/recovery,products/chaos/program-run,raft,replication}/**/*.exam.ts'
+
 /** `queryObjects` walks the whole heap, so the files that call it run while the heap of a worker is still small. */
 class HeapWalksFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -28,13 +42,10 @@ export default defineConfig(({ mode }) => ({
       {
         test: {
           ...common,
+          ...direct,
           name: 'tests',
           include: ['test/**/*.test.ts', 'examples/**/*.test.ts'],
           exclude: ['**/node_modules/**', 'test/system/compat/**'],
-          // Files share their modules: loading a whole node anew for each file took a third of the time.
-          isolate: false,
-          // Node imports the modules itself, so `vi.mock` does not work. Vite loads them slowly, and makes each use of an import a call.
-          experimental: { viteModuleRunner: false, nodeLoader: false },
           // The tests run much code, each part briefly. With inlining, V8's optimising compiler takes a third of the CPU time.
           execArgv: [...loader, '--no-turbo-inlining'],
         },
@@ -42,16 +53,8 @@ export default defineConfig(({ mode }) => ({
       // The tests of the codecs again, in processes that cannot load native code.
       { test: { ...common, name: 'portable', include: ['test/protocol/records/*.test.ts'], isolate: false, execArgv: ['--no-addons'] } },
       // Exams start processes, wait on real time or play many rounds. `npm run exams` runs them, and CI does; `npm test` leaves them out.
-      // Their time limits only end a test that hangs, so they leave room for a busy machine.
-      {
-        test: {
-          name: 'exams',
-          include: ['test/**/*.exam.ts'],
-          testTimeout: 300_000,
-          hookTimeout: 300_000,
-          expect: { poll: { timeout: 60_000 } },
-        },
-      },
+      { test: { ...slow, name: 'exams', include: ['test/**/*.exam.ts', `!${SIMULATED}`] } },
+      { test: { ...slow, ...direct, name: 'simulated', include: [SIMULATED] } },
     ],
   },
 }))

@@ -1,7 +1,7 @@
 // A reporter of Vitest for .ci/run. It adds each skipped and each failed test to the lists at the end of the run (.ci/steps).
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Reporter, TestCase, TestModule } from 'vitest/node'
+import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node'
 
 /** These words in a name mark a test that no installation could make run, such as one for another release of Node. */
 const BY_NATURE = 'does not apply'
@@ -10,10 +10,18 @@ const NOT_ON_MAC_LIKE = ['(needs /dev/full', '(needs bash', '(needs Linux']
 const ACCEPTED = [BY_NATURE, ...(process.env['MAC_LIKE'] === '1' ? NOT_ON_MAC_LIKE : [])]
 
 export default class SkipReporter implements Reporter {
+  #isSample = false
+
+  onInit({ config }: Vitest): void {
+    this.#isSample = config.env['SERIES'] === 'sample'
+  }
+
   onTestRunEnd(modules: readonly TestModule[]): void {
     const lines = modules.flatMap(({ children, relativeModuleId }) =>
       [...children.allTests('skipped')]
-        .filter(({ fullName }) => !ACCEPTED.some(reason => fullName.includes(reason)))
+        .filter(test => !hasAny(test, ACCEPTED))
+        // The Mac-like pass runs the whole series, and reports what it skips. So a sample only has to run the tests that cannot run there.
+        .filter(test => !this.#isSample || hasAny(test, NOT_ON_MAC_LIKE))
         .map(({ fullName }) => `${relativeModuleId} > ${fullName}\n`),
     )
     appendFileSync(join(process.env['CI_WORK']!, 'skipped'), lines.join(''))
@@ -22,6 +30,10 @@ export default class SkipReporter implements Reporter {
     )
     appendFileSync(join(process.env['CI_WORK']!, 'failed'), failed.join(''))
   }
+}
+
+function hasAny({ fullName }: TestCase, words: readonly string[]): boolean {
+  return words.some(each => fullName.includes(each))
 }
 
 function firstErrorOf(test: TestCase): string {
