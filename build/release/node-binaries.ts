@@ -59,6 +59,9 @@ function unpacked(platform: Platform): string {
     if (found !== pinned) throw new Error(`${name}@${NODE_VERSION} has the checksum ${found}, but ${pinned} is pinned`)
     execFileSync('tar', ['-xzf', file, '--exclude', 'package/include'], { cwd: work })
     renameSync(join(work, 'package'), folder)
+  } catch (error) {
+    // Another build may have unpacked it meanwhile.
+    if (!existsSync(folder)) throw error
   } finally {
     rmSync(work, { recursive: true, force: true })
   }
