@@ -22,7 +22,8 @@ test('`ottla start` serves a record from the disk without the tools', async () =
   const [hook, scripts] = [join(folder, 'hook.cjs'), join(folder, 'scripts')]
   writeFileSync(hook, `process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(scripts)}, ${SCRIPTS}))`)
   const env = { ...process.env, NODE_OPTIONS: `--require ${JSON.stringify(hook)}` }
-  const broker = await startBroker(['--port', '0', '--data', join(folder, 'data')], undefined, { env })
+  // Any connection loads the console, and other brokers of the machine probe its usual port when they start.
+  const broker = await startBroker(['--port', '0', '--console', '0', '--data', join(folder, 'data')], undefined, { env })
   await roundTrip(new Kafka({ bootstrapServers: broker.bootstrap }), 'orders').finally(broker.stop)
   expect(readFileSync(scripts, 'utf8')).toBe('client,ottla')
 })
