@@ -426,6 +426,8 @@ class World implements Surroundings {
       if (target === undefined && this.checks.committedOffset > 0 && this.now > healedAt) target = this.#targetOnceLed()
       return (
         target !== undefined &&
+        // A leader may resign for a flush that began before the healing. The election that follows is part of the recovery.
+        this.#targetOnceLed() !== undefined &&
         [...this.#nodes.values()].every(({ state }) => Math.min(state.highWatermark, state.log.flushedOffset) >= target!)
       )
     })
