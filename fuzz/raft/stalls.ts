@@ -71,13 +71,18 @@ function replaceStalled(world: LivenessWorld): void {
   const backOff = Math.max(1, ...stalled.map(({ state }) => backOffOf(state, world.now())))
   const workMs = 4 * plan.proposeEveryMs + 20 * (plan.delayMs + plan.flushMs) + 2 * plan.electionTimeoutMs
   const limitMs = Math.max(1, stalled.length) * (backOff * stretched(HAND_OVER_TIMEOUTS * plan.fetchTimeoutMs, { delayMs }) + workMs)
-  const dueAt = world.now() + limitMs
+  let dueAt = world.now() + limitMs
+  const successors = new Set(stalled.filter(node => node !== first))
   const healthy = nodes.filter(node => !stalled.includes(node))
   world.runUntil(() => {
     if (world.now() > dueAt) throw new Broken(`no healthy leader commits, or some node does not know it, after ${limitMs} ms`)
+    // The empty first entry of an epoch passes a stalled link. A successor that has committed it has not stalled before.
+    for (const node of successors)
+      if (node.state.role === 'leader' && hasCommitted(node) && successors.delete(node))
+        dueAt = Math.max(dueAt, world.now() + limitMs / stalled.length)
     const leader = leaderOf(healthy)
     if (leader === undefined || nodes.some(node => node.announcedLeaderId !== leader.nodeId)) return false
-    return epochAt(leader.state.log, leader.state.highWatermark - 1) === leader.state.epoch
+    return hasCommitted(leader)
   })
   const { epoch } = leaderOf(healthy)!.state
   runFor(world, 4 * plan.fetchTimeoutMs)
@@ -85,4 +90,9 @@ function replaceStalled(world: LivenessWorld): void {
   for (const node of stalled) node.hungUntil = node.stalledUntil = 0
   runFor(world, 2 * plan.fetchTimeoutMs)
   if (leaderOf(healthy)?.state.epoch !== epoch) throw new Broken(`a stalled node has deposed the leader of epoch ${epoch}`)
+}
+
+/** True if the node knows of a committed entry of its current epoch. */
+function hasCommitted({ state }: SimulatedNode): boolean {
+  return epochAt(state.log, state.highWatermark - 1) === state.epoch
 }

@@ -17,6 +17,13 @@ describe('a simulated quorum', () => {
     expect(simulateRaft(seed, { variant: 'plain' }).failure).toBeUndefined()
   })
 
+  test.each([
+    ['a leader resigns for a flush that began before everything healed', 7_711_878],
+    ['a successor whose links stall commits the empty first entry of its epoch', 7_710_419],
+  ])('recovers although %s', (_, seed) => {
+    expect(simulateRaft(seed).failure).toBeUndefined()
+  })
+
   test('does the same in every run of a seed', () => {
     for (const seed of [1, 2, 3]) expect(simulateRaft(seed).hash).toBe(simulateRaft(seed).hash)
     expect(simulateRaft(1).hash).not.toBe(simulateRaft(2).hash)
