@@ -28,6 +28,7 @@ import {
   startOwnRoundNow,
   waitsForDisk,
   waitsForVotes,
+  wouldSplitVote,
 } from './preferences.ts'
 import { electionWait, enterEpoch, leaderIsGone, learnOfLeader, loseLeader, resultWait, saveVote, send } from './roles.ts'
 import { isDiskStalled } from './stalls.ts'
@@ -104,8 +105,8 @@ export function onPreVoteResponse(step: Step, { from, epoch, granted, leaderId, 
   // During the round, this node may have learned that it has lost committed entries. Then it must not become a candidate.
   if (state.role !== 'prospective' || hasLostEntries(state)) return
   count(state, from, granted)
-  if (isMajority(state, state.election.granted)) becomeCandidate(step)
-  else backOffWhenLost(step)
+  if (!isMajority(state, state.election.granted)) backOffWhenLost(step)
+  else if (!wouldSplitVote(step)) becomeCandidate(step)
 }
 
 export function onVote(step: Step, request: Vote): void {

@@ -6,6 +6,7 @@
 // - After saving its vote, a node extends its election timeout, so that the other voters can save theirs.
 // - A candidate grants no pre-vote while it can still win.
 // - A voter grants no pre-vote while its delayed vote is on its way to the candidate.
+// - A voter whose disk is slow does not become a candidate while another one is saving its vote.
 import { majorityOf } from '../voters.ts'
 import { electionWait, loseLeader } from './roles.ts'
 import { isDiskStalled } from './stalls.ts'
@@ -53,8 +54,17 @@ export function allowForOtherDisks({ state, now }: Step): void {
 export function notePreVoteResponse({ state, now }: Step, { from, isVoting }: { readonly from: number; readonly isVoting: boolean }): void {
   const { preferences, disk } = state
   preferences.endedRoundFor.delete(from)
+  if (isVoting) preferences.othersVoteUntil = now + state.electionTimeoutMs + state.fetchTimeoutMs
   if (isVoting && now < Math.max(disk.savingSince, preferences.leaderLostAt) + SLOWER_VOTE.mostMs)
     preferences.prefersOthersUntil = Math.max(preferences.prefersOthersUntil, now + state.electionTimeoutMs + state.fetchTimeoutMs)
+}
+
+/**
+ * True if this node should not become a candidate yet, although a majority has granted its pre-vote. A candidate requests no votes until
+ * its own is saved. If this node's disk is slow too, its requests would come second, and would only split the vote.
+ */
+export function wouldSplitVote({ state, now }: Step): boolean {
+  return now < state.preferences.othersVoteUntil && state.disk.longWriteMs > state.electionTimeoutMs
 }
 
 /**

@@ -121,6 +121,8 @@ interface PreferenceState {
   epochsWithoutLeader: number
   /** Until this time, this node refuses pre-votes, because the vote that it has just sent may still decide the current election. */
   awaitsResultUntil: number
+  /** Until this time, another voter counts as saving its vote, because its response to a pre-vote said so. */
+  othersVoteUntil: number
   /** The leaders that this process has known, the latest first. */
   formerLeaderIds: readonly number[]
   /** Until this time, this node refuses pre-votes to the most recent leaders, so that another voter wins. */
@@ -266,6 +268,7 @@ function newGroups(durable: DurableState): Pick<RaftState, 'disk' | 'election' |
       endedRoundFor: new Set(),
       epochsWithoutLeader: 0,
       awaitsResultUntil: Number.NEGATIVE_INFINITY,
+      othersVoteUntil: Number.NEGATIVE_INFINITY,
       formerLeaderIds: [],
       prefersOthersUntil: Number.NEGATIVE_INFINITY,
       leaderLostAt: Number.NEGATIVE_INFINITY,
