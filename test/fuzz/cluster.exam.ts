@@ -72,6 +72,8 @@ describe('a cluster with faults keeps its guarantees', () => {
     [810225, 'a demoted broker beside two whose link stalls'],
     [810794, 'a follower that gets no large packets, beside slow disks'],
     [5560230, 'a coordinator that is cut off from a leader, and commits while a write of its metadata hangs'],
+    [7710106, 'a controller that is cut off from one broker, and whose large packets do not reach the other'],
+    [7710001, 'voters that would split the vote again and again, because each takes 4 s to save it'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })

@@ -328,15 +328,16 @@ export class Controller {
     const deposedId = this.#otherLeaderId
     this.#otherLeaderId = -1
     this.#context.clocks = new ClockComparison(this.#env, quorum.nodeId)
+    const reach = this.#compareReach(image)
     this.#context.leaders = new LeadershipWatch(this.#env, this.#outages, {
       config,
       isOftenCutOff: () => quorum.isOftenCutOff === true,
       hasLargeChange: () => quorum.hasLargeChange === true,
       flushMs: () => this.#options.flushes?.recentMs ?? 0,
       mayResign: unfitIds => this.#mayMakeWay(unfitIds),
+      stalledWith: brokerIds => void reach.stalledWith(brokerIds).catch(fail),
       resign: () => this.#makeWay(),
     })
-    const reach = this.#compareReach(image)
     this.#context.sessions = new SessionKeeper(this.#env, {
       nodeId: quorum.nodeId,
       timeoutMs: config['broker.session.timeout.ms'],

@@ -9,7 +9,12 @@ import { noteOutage, type Outages } from './outages.ts'
 import { type ControllerNode, isAvoided, type Remedy, review, stallLimitMs, steadyForMs } from './review.ts'
 import { disksStalledBeside, isAnySuspect, stalledIds, stalledLinks } from './stalls.ts'
 
-type Controller = ControllerNode & { readonly config: Config; readonly resign: () => void }
+interface Controller extends ControllerNode {
+  readonly config: Config
+  readonly resign: () => void
+  /** Gets the brokers whose links to the controller's own broker have stalled (reach.ts). */
+  readonly stalledWith: (brokerIds: readonly number[]) => void
+}
 
 /** Lives as long as the controller is active. */
 export class LeadershipWatch {
@@ -69,7 +74,14 @@ export class LeadershipWatch {
         advice: 'check the disk of that node, and its links to the other brokers',
       })
     if (resignsFor !== undefined) this.#resign(resignsFor, context.nodeId)
+    else if (this.#evidence.reports.size > 0) this.#reportOwnLinks(context, now)
     return remedy
+  }
+
+  #reportOwnLinks(context: DecisionContext, now: number): void {
+    const links = stalledLinks({ evidence: this.#evidence, now, limitMs: stallLimitMs({ context, controller: this.#controller }) })
+    const peerIds = links.filter(ends => ends.includes(context.nodeId)).flatMap(ends => ends.filter(id => id !== context.nodeId))
+    if (peerIds.length > 0) this.#controller.stalledWith(peerIds)
   }
 
   #resign(cause: NonNullable<Remedy['resignsFor']>, nodeId: number): void {

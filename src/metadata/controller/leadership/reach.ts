@@ -1,6 +1,7 @@
 // Silent brokers may be healthy, and only cut off from the active controller, which still has its quorum. They cannot report that.
 // So a controller that has fenced several brokers for silence compares how many brokers each voter reaches. It resigns if the voters that
-// reach more are a majority together with its own vote. Kafka's controller stays.
+// reach more are a majority together with its own vote. One silent broker is enough if the controller's link to another one has stalled.
+// Kafka's controller stays.
 //
 // Example: controller 1 fences brokers 4 and 5, and reaches only broker 6. Voters 2 and 3 reach all three, so one of them takes over and
 // unfences both. If brokers 4 and 5 are down, each voter reaches one broker, and controller 1 stays.
@@ -8,7 +9,7 @@ import type { Env } from '../../../env/env.ts'
 import type { MetadataImage } from '../../image/image.ts'
 
 /** Partitions tolerate the loss of one broker, so that is worth no election. */
-const LEAST_SILENT = 2
+const LEAST_LOST = 2
 
 /** Returns how many of the brokers respond to that node in time; 0 if the node does not say, or its disk hangs. */
 export type CountReached = (nodeId: number, brokerIds: readonly number[], timeoutMs: number) => Promise<number>
@@ -31,6 +32,8 @@ export class ReachComparison {
   readonly #o: ReachOptions
   /** The brokers that this controller has fenced for silence, at any time. */
   readonly #fencedIds = new Set<number>()
+  /** True while a comparison for a stalled link is under way. Each heartbeat reports that link again. */
+  #isComparing = false
 
   constructor(env: Env, options: ReachOptions) {
     this.#env = env
@@ -38,12 +41,24 @@ export class ReachComparison {
   }
 
   /** Call it when the image has that broker as fenced. */
-  async fencedForSilence(brokerId: number): Promise<void> {
-    const { nodeId, image, voterIds, timeoutMs, countReached, mayResign, resign } = this.#o
+  fencedForSilence(brokerId: number): Promise<void> {
     this.#fencedIds.add(brokerId)
+    return this.#compare([])
+  }
+
+  /** Call it while replication between this node and these brokers makes no progress. */
+  async stalledWith(brokerIds: readonly number[]): Promise<void> {
+    if (this.#isComparing) return
+    this.#isComparing = true
+    await this.#compare(brokerIds).finally(() => (this.#isComparing = false))
+  }
+
+  async #compare(stalledIds: readonly number[]): Promise<void> {
+    const { nodeId, image, voterIds, timeoutMs, countReached, mayResign, resign } = this.#o
     const silentIds = () => [...this.#fencedIds].filter(id => image.brokers.get(id)?.fenced)
+    const hasLostSeveral = () => silentIds().length > 0 && new Set([...silentIds(), ...stalledIds]).size >= LEAST_LOST
     const hasCause = (betterCount: number) =>
-      silentIds().length >= LEAST_SILENT && betterCount > 0 && 2 * (betterCount + 1) > voterIds().length && mayResign()
+      hasLostSeveral() && betterCount > 0 && 2 * (betterCount + 1) > voterIds().length && mayResign()
     const brokerIds = [...image.brokers.keys()]
     const otherIds = voterIds().filter(id => id !== nodeId && !silentIds().includes(id))
     if (!hasCause(otherIds.length)) return
