@@ -220,8 +220,8 @@ function isPossible({ needs }: Probe, image: MetadataImage, victims: readonly Vi
  * No partition's writes wait then, so no leader has to move.
  */
 function areLeadersApart({ needs }: Probe, image: MetadataImage, all: readonly Victim[]): boolean {
-  // A leader goes on committing records while only a write of its metadata hangs.
-  const victims = all.filter(({ outage }) => outage.operations?.path !== '/meta')
+  // A leader goes on committing records while only a write to one of its two databases hangs.
+  const victims = all.filter(({ outage }) => !['/meta', '/index'].includes(outage.operations?.path ?? ''))
   const partitions = needs.map(({ topic, partition }) => image.topics.get(topic)!.partitions[partition]!)
   const commits = ({ leader, isr }: PartitionImage) => isr.filter(id => !isLinkBroken(victims, [leader, id])).length >= MIN_IN_SYNC
   const leaders = partitions.map(({ leader }) => leader)
