@@ -74,6 +74,8 @@ describe('a cluster with faults keeps its guarantees', () => {
     [5560230, 'a coordinator that is cut off from a leader, and commits while a write of its metadata hangs'],
     [7710106, 'a controller that is cut off from one broker, and whose large packets do not reach the other'],
     [7710001, 'voters that would split the vote again and again, because each takes 4 s to save it'],
+    [7740462, 'a coordinator that is cut off from a leader, and commits while a flush of its index hangs'],
+    [7740820, 'a distant controller that the quorum needs, because the disk of another voter hangs'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })

@@ -96,7 +96,7 @@ export function review(evidence: Evidence, image: MetadataImage, o: Occasion): R
   }
   const justFailed = failedIds(evidence.outages, { now: o.now, withinMs: JUST_FAILED_MS })
   const found = findSlow(evidence, o.now).filter(slow => !standsIn(slow, [...flapping, ...justFailed]))
-  const resignsFor = whyResign(evidence, image, { ...o, found })
+  const resignsFor = whyResign(at, image, { ...o, found })
   if (resignsFor !== undefined) return { ...stall, resignsFor }
 
   // Behind its own bad links, the controller sees the leases of healthy brokers end.
@@ -149,7 +149,8 @@ function isReliedOn(image: MetadataImage, { id, insteadOf }: Record<'id' | 'inst
 type Findings = Occasion & { readonly found: readonly SlowBroker[] }
 
 /** A controller that cannot commit at all resigns by a rule of the quorum (src/raft/core/stalls.ts). */
-function whyResign(evidence: Evidence, image: MetadataImage, { found, controller, context, now }: Findings): Remedy['resignsFor'] {
+function whyResign(at: StallContext, image: MetadataImage, { found, controller, context, now }: Findings): Remedy['resignsFor'] {
+  const { evidence } = at
   const { nodeId } = context
   // Brokers report only their links to brokers, so a separate controller judges its links itself.
   if (!image.brokers.has(nodeId)) return controller.isOftenCutOff() && controller.mayResign([]) ? 'cut off' : undefined
@@ -159,12 +160,13 @@ function whyResign(evidence: Evidence, image: MetadataImage, { found, controller
   if (own.reason === 'network' && controller.flushMs() > Math.max(own.waitMs, SLOW_FLUSH_MS) && !hasSlowestDisk(evidence, nodeId))
     return undefined
   const brokers = [...image.brokers.values()]
-  const fencedIds = brokers.filter(({ fenced }) => fenced).map(({ brokerId }) => brokerId)
+  // A node whose disk hangs cannot save a vote, so it is of no more use to a successor than one that is down.
+  const downIds = brokers.filter(({ brokerId, fenced }) => fenced || hasStalledItself(at, brokerId)).map(({ brokerId }) => brokerId)
   // Behind interrupted links, healthy brokers seem to be silent and to fail.
-  if (isInterrupted(own)) return controller.mayResign(fencedIds) ? own : undefined
+  if (isInterrupted(own)) return controller.mayResign(downIds) ? own : undefined
   // A silent broker is fenced first, because each successor would give it a whole session again.
   if (brokers.some(({ brokerId, fenced }) => !fenced && !evidence.heardIds.has(brokerId))) return undefined
-  return controller.mayResign([...fencedIds, ...failedIds(evidence.outages, { now, withinMs: PROVEN_MS })]) ? own : undefined
+  return controller.mayResign([...downIds, ...failedIds(evidence.outages, { now, withinMs: PROVEN_MS })]) ? own : undefined
 }
 
 /** The term also ends by this controller's own time, because the wall clock of its predecessor may have been wrong. */
