@@ -121,6 +121,22 @@ test.each([
   }),
 )
 
+test('a transaction takes less than 5 s if its leader is cut off from the followers and from the transaction coordinator', () =>
+  withScene({ ...SEPARATE, properties: { 'transaction.state.log.num.partitions': '1' } }, async ({ cluster, ids, leaderOf }) => {
+    const producer = cluster.kafka.producer({ transactionalId: 'billing' })
+    const transact = (topic: string) => producer.transaction(transaction => transaction.send({ topic, value: 'x' }))
+    await transact('orders')
+    const leader = ids.find(id => id !== leaderOf('__transaction_state') && id !== ids[0])!
+    const followers = ids.filter(id => id !== leader)
+    await cluster.kafka.admin().createTopics([{ name: 'invoices', assignments: [[leader, ...followers]] }])
+    await transact('invoices')
+    await sleep(cluster.clientEnv.clock, 1000)
+    cluster.isolate(leader, followers)
+    const cutMs = cluster.world.now
+    await transact('invoices')
+    expect(cluster.world.now - cutMs).toBeLessThan(5000)
+  }))
+
 testSeries([
   { when: 'it alone is cut off from all replicas', lost: [[4, 5, 6], [], []], stays: false },
   { when: 'it alone is cut off from two replicas', lost: [[4, 5], [], []], stays: false },

@@ -41,8 +41,9 @@ export function isAnySuspect({ reports }: Evidence): boolean {
 
 /** False if no partition of this leader has stalled, so that none needs a closer look. */
 export function mayHaveStalled({ evidence, limitMs }: StallContext, leaderId: number): boolean {
-  const commitStalledMs = progressOf(evidence, leaderId)?.commitStalledMs ?? 0
-  return ownStallMs(evidence, leaderId) >= limitMs || (commitStalledMs >= limitMs && isAnySuspect(evidence))
+  const { commitStalledMs = 0, paths = [] } = progressOf(evidence, leaderId) ?? {}
+  if (ownStallMs(evidence, leaderId) >= limitMs || paths.some(({ stalledMs }) => stalledMs >= limitMs)) return true
+  return commitStalledMs >= limitMs && isAnySuspect(evidence)
 }
 
 /** True if the broker's disk or its metadata have stalled, while those of another broker work. */
@@ -55,9 +56,7 @@ export function hasStalledItself(context: StallContext, brokerId: number): boole
 export function betterLeaders(context: StallContext, leaderId: number, replicas: ReplicaSet): number[] {
   const { evidence, limitMs, now } = context
   const ownMs = ownStallMs(evidence, leaderId)
-  // Links and followers count only while writes wait for them.
-  const waitedMs = progressOf(evidence, leaderId)?.commitStalledMs ?? 0
-  const stalledMs = Math.max(ownMs, Math.min(waitedMs, commitMs(stalls(evidence), leaderId, replicas)))
+  const stalledMs = Math.max(ownMs, Math.min(noticedMs(evidence, leaderId, replicas), commitMs(stalls(evidence), leaderId, replicas)))
   if (stalledMs < limitMs) return []
   // A round trip does not prove that a link carries records. Without a back-off, a leadership would go round among such links.
   const isDue = (id: number) => ownMs >= limitMs || stalledMs >= limitMs * 2 ** (stallCountOf(evidence, id, now) - 1)
@@ -122,6 +121,16 @@ function stallCountOf({ stalls }: Evidence, brokerId: number, now: number): numb
 function commitMs({ ofBroker, ofLink }: Measure, leaderId: number, { availableIds, minIsr }: ReplicaSet): number {
   const followersMs = availableIds.filter(id => id !== leaderId).map(id => Math.max(ofBroker(id), ofLink(leaderId, id)))
   return Math.max(ofBroker(leaderId), minIsr <= 1 ? 0 : (followersMs.sort((a, b) => a - b)[minIsr - 2] ?? NEVER_MS))
+}
+
+/**
+ * The time for which the leader itself has waited: for a commit, or for the followers that a commit needs. The reports of followers count
+ * no longer than that, because they include the leader's pauses. Its log may have no waiting record although clients wait: a transactional
+ * write needs the transaction coordinator first, which a leader that is cut off may not reach either.
+ */
+function noticedMs(evidence: Evidence, leaderId: number, replicas: ReplicaSet): number {
+  const ownLinks: Measure = { ofBroker: () => 0, ofLink: (from, to) => pathOf(evidence, from, to)?.stalledMs ?? 0 }
+  return Math.max(progressOf(evidence, leaderId)?.commitStalledMs ?? 0, commitMs(ownLinks, leaderId, replicas))
 }
 
 /** A link has stalled if either end says so. */
