@@ -7,7 +7,7 @@
 
 import { type Env, sleep } from '../../src/env/env.ts'
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
-import type { ImageChange, MetadataImage, PartitionImage } from '../../src/metadata/image/image.ts'
+import type { ImageChange, MetadataImage } from '../../src/metadata/image/image.ts'
 import type { SimulatedCluster } from '../../src/products/simulation/cluster/cluster.ts'
 import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
 import { createTopics } from '../administration.ts'
@@ -136,7 +136,8 @@ export class LivenessPhase {
       }
       const image = newestImage(majority)
       const needsLost = (probe: Probe) => lost.length > 0 && !isPossible(probe, image, this.#victims, lost)
-      for (const probe of this.#probes.all) if (needsLost(probe) || areLeadersApart(probe, image, this.#victims)) excusedMs.set(probe, now)
+      for (const probe of this.#probes.all)
+        if (needsLost(probe) || areLeadersApart(probe, image, this.#victims, this.#cluster.nodes)) excusedMs.set(probe, now)
       const due = this.#probes.all.filter(probe => excusedMs.get(probe) !== now && isPossible(probe, image, this.#victims))
       const late = due.find(probe => now > Math.max(excusedMs.get(probe) ?? beganMs, probe.last!.nextMs) + this.#limitMs)
       if (late !== undefined) return `${late.name} did not succeed within ${limit}`
@@ -219,11 +220,18 @@ function isPossible({ needs }: Probe, image: MetadataImage, victims: readonly Vi
  * True if the coordinator of a transaction cannot reach the leader of its partition, while each of the two has a follower to commit with.
  * No partition's writes wait then, so no leader has to move.
  */
-function areLeadersApart({ needs }: Probe, image: MetadataImage, all: readonly Victim[]): boolean {
-  // A leader goes on committing records while only a write to one of its two databases hangs.
-  const victims = all.filter(({ outage }) => !['/meta', '/index'].includes(outage.operations?.path ?? ''))
-  const partitions = needs.map(({ topic, partition }) => image.topics.get(topic)!.partitions[partition]!)
-  const commits = ({ leader, isr }: PartitionImage) => isr.filter(id => !isLinkBroken(victims, [leader, id])).length >= MIN_IN_SYNC
+function areLeadersApart({ needs }: Probe, image: MetadataImage, all: readonly Victim[], nodes: readonly ClusterNode[]): boolean {
+  // A hung disk breaks no link. Whether it keeps a leader from committing depends on the operation that hangs, and shows in its log.
+  const victims = all.filter(({ outage }) => outage.type !== 'hung disk')
+  const partitions = needs.map(({ topic, partition }) => {
+    const { topicId, partitions } = image.topics.get(topic)!
+    return { topicId, ...partitions[partition]! }
+  })
+  const commits = ({ topicId, partition, leader, isr }: (typeof partitions)[number]) => {
+    if (isr.filter(id => !isLinkBroken(victims, [leader, id])).length < MIN_IN_SYNC) return false
+    const replica = nodes.find(({ id, serves }) => id === leader && serves)?.node?.broker.replicas.replicaOf(topicId, partition)
+    return replica !== undefined && replica.highWatermark === replica.log.logEndOffset
+  }
   const leaders = partitions.map(({ leader }) => leader)
   return isLinkBroken(victims, leaders) && partitions.every(commits)
 }

@@ -76,6 +76,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [7710001, 'voters that would split the vote again and again, because each takes 4 s to save it'],
     [7740462, 'a coordinator that is cut off from a leader, and commits while a flush of its index hangs'],
     [7740820, 'a distant controller that the quorum needs, because the disk of another voter hangs'],
+    [7750234, 'a coordinator that is cut off from a leader, and commits while one flush of another log hangs'],
     [7750869, 'a leader that gets only transactional writes, and is cut off from its followers'],
     [7750901, 'such a leader that is also cut off from the transaction coordinator'],
   ])('liveness seed %d, with %s', async seed => {
