@@ -165,6 +165,9 @@ export class LivenessPhase {
       const { leader } = change.previous
       if (partition.isr.includes(leader) || !this.#isSpared(leader) || brokers.get(leader)?.fenced !== false) return []
       if (changes.some(other => other.type === 'brokerChanged' && other.brokerId === leader)) return []
+      // It cannot commit if all followers have faults. One that only receives no large packets can, because a leader sends the records.
+      const canCommit = partition.replicas.filter(id => this.#isSpared(id)).length >= MIN_IN_SYNC
+      if (!canCommit && this.#victims.some(({ node, outage }) => node.id === partition.leader && outage.type === 'black hole')) return []
       return [`broker ${leader} has no fault, and was replaced as the leader of ${topic.name}-${partition.partition}`]
     })
   }
