@@ -79,6 +79,8 @@ describe('a cluster with faults keeps its guarantees', () => {
     [7750234, 'a coordinator that is cut off from a leader, and commits while one flush of another log hangs'],
     [7750869, 'a leader that gets only transactional writes, and is cut off from its followers'],
     [7750901, 'such a leader that is also cut off from the transaction coordinator'],
+    [7760295, 'a healthy leader whose followers both receive no large packets'],
+    [7760990, 'a controller that returns during an election, which a voter with an older log then loses'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })

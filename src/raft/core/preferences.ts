@@ -81,13 +81,13 @@ export function endRoundForLowerId(step: Step, to: number): void {
 }
 
 /**
- * Called after refusing a pre-vote. If the leader has exited or resigned, this node requests pre-votes for itself now, unless it has
- * already withdrawn in favour of another voter.
+ * Called after refusing a pre-vote. If the leader has exited or resigned, or this epoch has elected none, this node requests pre-votes for
+ * itself now, unless it has already withdrawn in favour of another voter.
  */
 export function startOwnRoundNow({ state, now }: Step): void {
   const { role, preferences, election } = state
-  if (role === 'unattached' && preferences.isLeaderGone && preferences.endedRoundFor.size === 0)
-    election.dueAt = Math.min(election.dueAt, now)
+  const needsLeader = preferences.isLeaderGone || preferences.epochsWithoutLeader > 0
+  if (role === 'unattached' && needsLeader && preferences.endedRoundFor.size === 0) election.dueAt = Math.min(election.dueAt, now)
 }
 
 /** If this election round is lost, schedules the next: soon if the leader has exited or resigned, otherwise after an election timeout. */
