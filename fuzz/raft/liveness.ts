@@ -42,7 +42,9 @@ export function outlastFaults(world: LivenessWorld): void {
 
   const limitMs = 10_000 + 20 * (flushMs + roundTripMs)
   const dueAt = world.now() + limitMs
-  const hasCommitted = ({ state }: SimulatedNode) => state.role === 'leader' && state.highWatermark === state.log.endOffset
+  // The leader's own flush counts too. Without it, the entry may have been committed by a node that is broken now.
+  const hasCommitted = ({ state: { role, highWatermark, log } }: SimulatedNode) =>
+    role === 'leader' && Math.min(highWatermark, log.flushedOffset) === log.endOffset
   world.runUntil(() => {
     if (world.now() > dueAt) throw new Broken(`the majority has no leader that commits after ${limitMs} ms`)
     const leader = majority.find(hasCommitted)
