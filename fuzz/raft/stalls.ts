@@ -1,7 +1,7 @@
 // The last phase of a seed with stalls, in which proposals go on. Either all nodes have the same fault, and the leader must stay.
 // Or a minority stalls, and the other voters must soon commit under a leader that every node knows.
 import { stretched } from '../../src/env/lateness.ts'
-import { epochAt } from '../../src/raft/core/log-index.ts'
+import { epochAt, lastEpochOf } from '../../src/raft/core/log-index.ts'
 import { backOffOf } from '../../src/raft/core/stalls.ts'
 import { delayOf } from '../../src/raft/core/state.ts'
 import type { RaftMessage } from '../../src/raft/messages.ts'
@@ -74,6 +74,7 @@ function replaceStalled(world: LivenessWorld): void {
   let dueAt = world.now() + limitMs
   const successors = new Set(stalled.filter(node => node !== first))
   const healthy = nodes.filter(node => !stalled.includes(node))
+  const endOffsets = new Map<SimulatedNode, number>()
   world.runUntil(() => {
     if (world.now() > dueAt) throw new Broken(`no healthy leader commits, or some node does not know it, after ${limitMs} ms`)
     // The empty first entry of an epoch passes a stalled link. A successor that has committed it has not stalled before.
@@ -82,6 +83,12 @@ function replaceStalled(world: LivenessWorld): void {
         dueAt = Math.max(dueAt, world.now() + limitMs / stalled.length)
     const leader = leaderOf(healthy)
     if (leader === undefined || nodes.some(node => node.announcedLeaderId !== leader.nodeId)) return false
+    // A voter that lagged before the stall may be needed now. It gets time for as long as it copies entries of earlier epochs.
+    for (const node of healthy.filter(({ state }) => state.isVoter && lastEpochOf(state.log) < leader.state.epoch)) {
+      const { endOffset } = node.state.log
+      if (endOffset > (endOffsets.get(node) ?? endOffset)) dueAt = Math.max(dueAt, world.now() + workMs)
+      endOffsets.set(node, endOffset)
+    }
     return hasCommitted(leader)
   })
   const { epoch } = leaderOf(healthy)!.state
