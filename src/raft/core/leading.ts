@@ -8,6 +8,7 @@ import { forgetOldSets, isCounted, isOnlyVoter, majorityOf, peersOf } from '../v
 import { acknowledgedByVoters, forgetOtherHistories } from './acknowledged.ts'
 import { noteUse, splitWith, withBatches } from './history.ts'
 import { appendTo, endOfEpoch, epochAt, lastEpochOf } from './log-index.ts'
+import { avoidedLeaderIds } from './preferences.ts'
 import { announceEveryMs, progressOf, replicaKey } from './replica-progress.ts'
 import { electionWait, emitLeaderChange, endElections, loseLeader, send } from './roles.ts'
 import { noteWait } from './stalls.ts'
@@ -42,15 +43,18 @@ export function becomeLeader(step: Step): void {
 /**
  * Resigns, and sends EndQuorumEpoch with the preferred successors. This node delays its own next election, so that they go first. Raft
  * thesis §3.10, §6.2; KIP-595.
- * @param firstId  the first successor. Default: the voter with the highest flushed offset; in a tie, one that has not led recently
+ * @param firstId  the first successor. Default: the voter with the highest flushed offset, unless it led just before and the others can
+ * do without it. In a tie, one that has not led
  */
 export function resign(step: Step, firstId = -1): void {
   const { state, now } = step
   if (state.role !== 'leader' || isOnlyVoter(state)) return
   const hasLed = ({ nodeId }: ReplicaProgress) => Number(state.preferences.formerLeaderIds.includes(nodeId))
+  // Two voters whose links stall would otherwise take turns, because each has the other's latest entries.
+  const waits = ({ nodeId }: ReplicaProgress) => Number(avoidedLeaderIds(state).includes(nodeId))
   const successors = [...state.leader.replicas.values()]
     .filter(({ isVoter }) => isVoter)
-    .sort((a, b) => b.flushedOffset - a.flushedOffset || hasLed(a) - hasLed(b) || a.nodeId - b.nodeId)
+    .sort((a, b) => waits(a) - waits(b) || b.flushedOffset - a.flushedOffset || hasLed(a) - hasLed(b) || a.nodeId - b.nodeId)
     .sort((a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId))
     .map(({ nodeId }) => nodeId)
   for (const to of successors) send(step, to, { type: 'endQuorumEpoch', successors })

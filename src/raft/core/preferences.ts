@@ -10,7 +10,7 @@
 import { majorityOf } from '../voters.ts'
 import { electionWait, loseLeader } from './roles.ts'
 import { isDiskStalled } from './stalls.ts'
-import { type Step, voteIsSaved } from './state.ts'
+import { type RaftState, type Step, voteIsSaved } from './state.ts'
 
 /** Range of the random back-off after a lost election round, if the leader is known to be gone. */
 const RETRY_MS = { least: 20, most: 60 }
@@ -122,11 +122,15 @@ function awaitsResult({ state, now }: Step): boolean {
 /**
  * True if the candidate should be refused because it was the leader recently. A former leader has the longest log, so a node that keeps
  * failing would win every election. The other voters therefore get a head start of one fetch timeout, or more while one of them saves its
- * vote. There is no head start if too few of them are running to form a majority.
+ * vote.
  */
 function prefersOthers({ state, now }: Step, candidateId: number): boolean {
-  const { voters, gone } = state
-  const formerLeaderIds = state.preferences.formerLeaderIds.slice(0, voters.length - majorityOf(voters))
+  return now < state.preferences.prefersOthersUntil && avoidedLeaderIds(state).includes(candidateId)
+}
+
+/** The latest leaders, as many as the quorum can do without. None if too few other voters are running to form a majority. */
+export function avoidedLeaderIds({ voters, gone, preferences }: RaftState): readonly number[] {
+  const formerLeaderIds = preferences.formerLeaderIds.slice(0, voters.length - majorityOf(voters))
   const others = voters.filter(({ nodeId }) => !formerLeaderIds.includes(nodeId) && !gone.has(nodeId))
-  return now < state.preferences.prefersOthersUntil && formerLeaderIds.includes(candidateId) && others.length >= majorityOf(voters)
+  return others.length >= majorityOf(voters) ? formerLeaderIds : []
 }
