@@ -169,6 +169,13 @@ class World implements Surroundings {
 
   // --------------------------------------------------------------------------------------------------------------------- nodes
 
+  /** Healing starts all nodes. A later start would undo a crash of the last phase. */
+  #restartLater(id: number, delayMs: number): void {
+    this.#later(delayMs, () => {
+      if (!this.isHealed) this.#start(id)
+    })
+  }
+
   #start(id: number): void {
     if (this.#nodes.has(id)) return
     const voter = { nodeId: id, directoryId: this.#directoryOf(id) }
@@ -258,12 +265,12 @@ class World implements Surroundings {
     switch (fault) {
       case 'crash':
         this.#crash(node.nodeId)
-        return void this.#later(forMs, () => this.#start(node.nodeId))
+        return void this.#restartLater(node.nodeId, forMs)
       case 'crashAll':
         if (!this.#random.chance(0.3)) return
         for (const { nodeId } of [...this.#nodes.values()]) {
           this.#crash(nodeId)
-          this.#later(this.#random.between(0, forMs), () => this.#start(nodeId))
+          this.#restartLater(nodeId, this.#random.between(0, forMs))
         }
         return
       case 'wipe':
@@ -303,7 +310,7 @@ class World implements Surroundings {
     const count = (this.#wiped.get(id) ?? 0) + 1
     this.#wiped.set(id, count)
     this.#disks.set(id, new SimulatedDisk(new SeededRandom(this.plan.seed, `disk ${id} anew ${count}`)))
-    this.#later(forMs, () => this.#start(id))
+    this.#restartLater(id, forMs)
   }
 
   /** True if a majority keeps its disks in every set of voters that may be in force on some node. */
