@@ -3,7 +3,7 @@
 import { stretched } from '../../src/env/lateness.ts'
 import { epochAt, lastEpochOf } from '../../src/raft/core/log-index.ts'
 import { backOffOf } from '../../src/raft/core/stalls.ts'
-import { delayOf } from '../../src/raft/core/state.ts'
+import { delayOf, type RaftState } from '../../src/raft/core/state.ts'
 import type { RaftMessage } from '../../src/raft/messages.ts'
 import { isVoter, majorityOf } from '../../src/raft/voters.ts'
 import { Broken } from './checks.ts'
@@ -72,15 +72,21 @@ function replaceStalled(world: LivenessWorld): void {
   const workMs = 4 * plan.proposeEveryMs + 20 * (plan.delayMs + plan.flushMs) + 2 * plan.electionTimeoutMs
   const limitMs = Math.max(1, stalled.length) * (backOff * stretched(HAND_OVER_TIMEOUTS * plan.fetchTimeoutMs, { delayMs }) + workMs)
   let dueAt = world.now() + limitMs
-  const successors = new Set(stalled.filter(node => node !== first))
+  const successors = stalled.filter(node => node !== first)
+  /** The epoch in which each successor first led, and how far the first entry of that epoch has come. */
+  const firstEpochs = new Map<number, { readonly epoch: number; readonly steps: number }>()
   const healthy = nodes.filter(node => !stalled.includes(node))
   const endOffsets = new Map<SimulatedNode, number>()
   world.runUntil(() => {
     if (world.now() > dueAt) throw new Broken(`no healthy leader commits, or some node does not know it, after ${limitMs} ms`)
-    // The empty first entry of an epoch passes a stalled link. A successor that has committed it has not stalled before.
-    for (const node of successors)
-      if (node.state.role === 'leader' && hasCommitted(node) && successors.delete(node))
-        dueAt = Math.max(dueAt, world.now() + limitMs / stalled.length)
+    // The empty first entry of an epoch passes a stalled link, sooner or later. A successor has stalled only after such progress.
+    for (const { state, nodeId } of successors) {
+      if (state.role !== 'leader') continue
+      const { epoch, steps: before } = firstEpochs.get(nodeId) ?? { epoch: state.epoch, steps: 0 }
+      const steps = healthy.filter(node => lastEpochOf(node.state.log) === epoch).length + Number(hasCommitted(state))
+      if (state.epoch === epoch && steps > before) dueAt = Math.max(dueAt, world.now() + limitMs / stalled.length)
+      firstEpochs.set(nodeId, { epoch, steps: Math.max(steps, before) })
+    }
     const leader = leaderOf(healthy)
     if (leader === undefined || nodes.some(node => node.announcedLeaderId !== leader.nodeId)) return false
     // A voter that lagged before the stall may be needed now. It gets time for as long as it copies entries of earlier epochs.
@@ -89,7 +95,7 @@ function replaceStalled(world: LivenessWorld): void {
       if (endOffset > (endOffsets.get(node) ?? endOffset)) dueAt = Math.max(dueAt, world.now() + workMs)
       endOffsets.set(node, endOffset)
     }
-    return hasCommitted(leader)
+    return hasCommitted(leader.state)
   })
   const { epoch } = leaderOf(healthy)!.state
   runFor(world, 4 * plan.fetchTimeoutMs)
@@ -100,6 +106,6 @@ function replaceStalled(world: LivenessWorld): void {
 }
 
 /** True if the node knows of a committed entry of its current epoch. */
-function hasCommitted({ state }: SimulatedNode): boolean {
+function hasCommitted(state: RaftState): boolean {
   return epochAt(state.log, state.highWatermark - 1) === state.epoch
 }
