@@ -122,10 +122,12 @@ function awaitsResult({ state, now }: Step): boolean {
 /**
  * True if the candidate should be refused because it was the leader recently. A former leader has the longest log, so a node that keeps
  * failing would win every election. The other voters therefore get a head start of one fetch timeout, or more while one of them saves its
- * vote.
+ * vote. If they cannot win, the earlier leaders may try before the latest one.
  */
 function prefersOthers({ state, now }: Step, candidateId: number): boolean {
-  return now < state.preferences.prefersOthersUntil && avoidedLeaderIds(state).includes(candidateId)
+  const avoidedIds = avoidedLeaderIds(state)
+  const place = avoidedIds.indexOf(candidateId)
+  return place >= 0 && now < state.preferences.prefersOthersUntil - (place / avoidedIds.length) * state.fetchTimeoutMs
 }
 
 /** The latest leaders, as many as the quorum can do without. None if too few other voters are running to form a majority. */

@@ -24,6 +24,7 @@ describe('a simulated quorum', () => {
     ['one voter gets the first entry of a stalled successor late', 7_786_190],
     ['the two voters with the best logs both have stalled links', 7_783_590],
     ['a voter was due to restart when the second history began', 7_786_412],
+    ['only the last two leaders can win, and the links of the latest have stalled', 7_808_726],
   ])('recovers although %s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })
