@@ -49,11 +49,13 @@ export function becomeLeader(step: Step): void {
 export function resign(step: Step, firstId = -1): void {
   const { state, now } = step
   if (state.role !== 'leader' || isOnlyVoter(state)) return
+  const voters = [...state.leader.replicas.values()].filter(({ isVoter }) => isVoter)
+  const silentIds = voters.filter(({ lastFetchAt }) => now - lastFetchAt >= state.fetchTimeoutMs).map(({ nodeId }) => nodeId)
   const hasLed = ({ nodeId }: ReplicaProgress) => Number(state.preferences.formerLeaderIds.includes(nodeId))
   // Two voters whose links stall would otherwise take turns, because each has the other's latest entries.
-  const waits = ({ nodeId }: ReplicaProgress) => Number(avoidedLeaderIds(state).includes(nodeId))
-  const successors = [...state.leader.replicas.values()]
-    .filter(({ isVoter }) => isVoter)
+  const avoidedIds = avoidedLeaderIds(state, silentIds)
+  const waits = ({ nodeId }: ReplicaProgress) => Number(avoidedIds.includes(nodeId))
+  const successors = voters
     .sort((a, b) => waits(a) - waits(b) || b.flushedOffset - a.flushedOffset || hasLed(a) - hasLed(b) || a.nodeId - b.nodeId)
     .sort((a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId))
     .map(({ nodeId }) => nodeId)

@@ -130,9 +130,12 @@ function prefersOthers({ state, now }: Step, candidateId: number): boolean {
   return place >= 0 && now < state.preferences.prefersOthersUntil - (place / avoidedIds.length) * state.fetchTimeoutMs
 }
 
-/** The latest leaders, as many as the quorum can do without. None if too few other voters are running to form a majority. */
-export function avoidedLeaderIds({ voters, gone, preferences }: RaftState): readonly number[] {
+/**
+ * The latest leaders, as many as the quorum can do without. None if too few other voters are running to form a majority.
+ * @param silentIds  voters that count as down, beside those that are known to be gone
+ */
+export function avoidedLeaderIds({ voters, gone, preferences }: RaftState, silentIds: readonly number[] = []): readonly number[] {
   const formerLeaderIds = preferences.formerLeaderIds.slice(0, voters.length - majorityOf(voters))
-  const others = voters.filter(({ nodeId }) => !formerLeaderIds.includes(nodeId) && !gone.has(nodeId))
+  const others = voters.filter(({ nodeId }) => !formerLeaderIds.includes(nodeId) && !gone.has(nodeId) && !silentIds.includes(nodeId))
   return others.length >= majorityOf(voters) ? formerLeaderIds : []
 }

@@ -25,6 +25,7 @@ describe('a simulated quorum', () => {
     ['the two voters with the best logs both have stalled links', 7_783_590],
     ['a voter was due to restart when the second history began', 7_786_412],
     ['only the last two leaders can win, and the links of the latest have stalled', 7_808_726],
+    ['the leader before the stalled one is needed, because a voter has lost its disk', 7_820_512],
   ])('recovers although %s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })
