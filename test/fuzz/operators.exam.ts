@@ -28,3 +28,7 @@ test.each(['wrong-address', 'twin', 'damaged-object'])(
 test('a cluster is restored after its store has kept half of the copy of an expired manifest', async () => {
   expect((await simulateArchive(205418152)).failure).toBeUndefined()
 })
+
+test("objects that were missing under an empty mount point do not count as damaged once the cluster's archive is back", async () => {
+  expect((await simulateTiered(229275721)).failure).toBeUndefined()
+})

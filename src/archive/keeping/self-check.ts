@@ -65,6 +65,12 @@ export class SelfCheck {
     this.#pass = undefined
   }
 
+  /** The cluster's archive is back, so the damage was that of another store. Findings that are still under way are checked again. */
+  forget(): void {
+    this.#lost.clear()
+    void this.checkNow([])
+  }
+
   /** Takes over the damage that earlier writers have found. It counts until a check says otherwise. */
   inherit(names: readonly string[]): void {
     const damaged = new Set(names)

@@ -177,6 +177,7 @@ export class Writer {
     const writerEpoch = await takeWriterEpoch(stores, { ...own, broker: { nodeId, brokerEpoch, incarnationId } }, survey.highestEpoch)
     await newest.findFor(writerEpoch)
     env.logger.log('info', 'became the writer of the archive', { address: stores.plain.address, epoch: writerEpoch.epoch })
+    if (isKnown && this.#rounds?.isConfirmed === false) this.#check.forget()
     if (address.isConfirmed) this.#check.inherit(brokers.flatMap(({ damaged }) => damaged))
     this.#rounds = new ArchiveRounds(this.#parts, writerEpoch, this.#check)
     this.#dutiesIn(0, { writerEpoch, answerer: new RollCallResponder(stores.store, question => this.#act(question)) })
