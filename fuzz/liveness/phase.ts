@@ -224,8 +224,8 @@ function isPossible({ needs }: Probe, image: MetadataImage, victims: readonly Vi
  * No partition's writes wait then, so no leader has to move.
  */
 function areLeadersApart({ needs }: Probe, image: MetadataImage, all: readonly Victim[], nodes: readonly ClusterNode[]): boolean {
-  // A hung disk breaks no link. Whether it keeps a leader from committing depends on the operation that hangs, and shows in its log.
-  const victims = all.filter(({ outage }) => outage.type !== 'hung disk')
+  // These faults break no link. Whether they keep a leader from committing depends on what it writes, and shows in its log.
+  const victims = all.filter(({ outage }) => outage.type !== 'hung disk' && outage.type !== 'black hole')
   const partitions = needs.map(({ topic, partition }) => {
     const { topicId, partitions } = image.topics.get(topic)!
     return { topicId, ...partitions[partition]! }
