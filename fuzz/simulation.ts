@@ -321,7 +321,7 @@ class Simulation {
     await this.#within(this.#healMs + this.#termsMs, read, 'reading everything back')
     this.failures.push(...this.#damages.judge(topic => this.#plan.topics.some(({ name, flushesFirst }) => name === topic && flushesFirst)))
     this.operations['flipped bits'] = this.#damages.flippedBits
-    if (this.demotions.demoted.length > 0 && this.#plan.demotionsEnd !== 'term')
+    if (this.demotions.demoted.length > 0 && (this.#plan.demotionsEnd ?? 'term') !== 'term')
       await this.#within(this.#healMs, this.#endDemotions(admin), 'demotions to end before their term')
     await this.#allInSync(admin)
     this.#invariants.checkLogs()

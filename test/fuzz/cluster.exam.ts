@@ -86,6 +86,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })
 
+  test('seed 59445803, in which a broker is demoted again just after the last fault, waits for that term', async () => {
+    expect(reasonsOf(await simulate(59445803, clusterPlanOf(59445803)))).toEqual([])
+  })
+
   test('overload seed 118, in which the busy controller looks slower than its equals, stays calm', async () => {
     const result = await simulate(118, overloadPlanOf(118))
     expect(reasonsOf(result)).toEqual([])
