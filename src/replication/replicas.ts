@@ -421,6 +421,11 @@ export class Replicas {
     for (const slot of this.#allSlots()) this.#step(slot, { type: 'spaceFreed' })
   }
 
+  /** Called before a controlled shutdown hands over the leaderships, so that the next leaders know the high watermarks. */
+  beginShutdown(): void {
+    this.#followers.beginShutdown()
+  }
+
   /** Completes the parked fetches of clients at shutdown. Followers keep fetching, because pending produce requests still need them. */
   releaseFetches(): void {
     for (const replica of this.all()) replica.fetchWaits.completeAll()

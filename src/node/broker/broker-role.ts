@@ -395,6 +395,7 @@ async function register(
   lifetime.owns('registration', async () => {
     const handsOver = lifetime.failure === undefined && config['controlled.shutdown.enable']
     try {
+      if (handsOver) replicas.beginShutdown()
       // This write fails on a full disk. Then no leadership is handed over: the next start would take the directory for an old copy.
       if (handsOver && registration.brokerEpoch !== -1) await memory?.stopping()
       if (handsOver) await registration.shutDown(() => member.isHopeless())

@@ -58,7 +58,7 @@ export class FollowerFetches {
   readonly #sessions = new Map<number, Session>()
   readonly #memory: ReadMemory
   readonly #world: SessionWorld
-  #closed = false
+  #phase: 'serving' | 'shuttingDown' | 'closed' = 'serving'
 
   constructor(env: Env, o: Options) {
     const { replicaOf, image, throttle } = o
@@ -72,6 +72,7 @@ export class FollowerFetches {
         const replica = replicaOf(topicId, partition)
         return replica !== undefined && o.isThrottled(replica)
       },
+      isShuttingDown: () => this.#phase !== 'serving',
       throttle,
     }
   }
@@ -82,7 +83,7 @@ export class FollowerFetches {
    * @throws KafkaError NOT_LEADER_OR_FOLLOWER if this broker is shutting down
    */
   async handle(payload: Buffer, peer: FollowerPeer): Promise<FollowerResponse> {
-    if (this.#closed) throw new KafkaError(NOT_LEADER_OR_FOLLOWER, 'The broker is shutting down')
+    if (this.#phase === 'closed') throw new KafkaError(NOT_LEADER_OR_FOLLOWER, 'The broker is shutting down')
     if (payload.length < 2 || payload.readInt16BE(0) !== FOLLOWER_FETCH_VERSION)
       throw new ProtocolError(`a follower's fetch request must have version ${FOLLOWER_FETCH_VERSION}`)
     const request = Fetch.req(FOLLOWER_FETCH_VERSION).decode(payload, 2, payload.length) as FetchRequest
@@ -112,9 +113,14 @@ export class FollowerFetches {
     for (const session of this.#sessions.values()) session.step({ type: 'opened', topicId, partition })
   }
 
+  beginShutdown(): void {
+    this.#phase = 'shuttingDown'
+    for (const session of this.#sessions.values()) session.step({ type: 'shutdownBegan' })
+  }
+
   /** Completes the parked requests, and refuses all later ones. */
   close(): void {
-    this.#closed = true
+    this.#phase = 'closed'
     for (const session of this.#sessions.values()) session.step({ type: 'released' })
   }
 

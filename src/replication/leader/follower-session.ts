@@ -64,6 +64,8 @@ export interface SessionWorld {
   /** The partition's leader epoch in this broker's metadata; undefined if the partition is unknown. */
   leaderEpochOf(topicId: Uuid, partition: number): number | undefined
   isThrottled(topicId: Uuid, partition: number): boolean
+  /** True once a controlled shutdown has begun. */
+  isShuttingDown(): boolean
   /** Enforces leader.replication.throttled.rate. The sessions of all followers share it. */
   readonly throttle: { readonly waitMs: number; readonly maxBytes: number; took(bytes: number): void }
 }
@@ -178,6 +180,11 @@ export type SessionEvent =
   | { readonly type: 'roleChanged'; readonly partition: FetchedPartition }
   /** The partition's replica set or ISR may have changed. */
   | { readonly type: 'replicasChanged'; readonly partition: FetchedPartition }
+  /**
+   * From now on, a new high watermark is sent at once. Example: offset 7 is committed, and the followers still have the high watermark 7.
+   * If the ISR is below min.insync.replicas after this broker has left, the next leader cannot advance it, and would hide offset 7.
+   */
+  | { readonly type: 'shutdownBegan' }
   | { readonly type: 'closed' }
 
 export type SessionEffect =
@@ -234,7 +241,7 @@ export function beginSession(o: Pick<FollowerSession, 'id' | 'followerId' | 'bro
 }
 
 export function step(session: FollowerSession, event: SessionEvent): readonly SessionEffect[] {
-  if (event.type === 'highWatermarkMoved') {
+  if (event.type === 'highWatermarkMoved' && !session.world.isShuttingDown()) {
     session.stale.add(event.partition)
     return NOTHING
   }
@@ -281,10 +288,12 @@ export function step(session: FollowerSession, event: SessionEvent): readonly Se
     case 'written':
       if (event.partition.logCheck === 'good' && hasRecords(event.partition)) makeReady(at, event.partition)
       break
+    case 'highWatermarkMoved':
     case 'logStartMoved':
-      if (event.partition.logCheck !== 'good') break
-      event.partition.sentHighWatermark = -1
-      makeReady(at, event.partition)
+      sendOffsetsNow(at, event.partition)
+      break
+    case 'shutdownBegan':
+      for (const partition of session.stale) sendOffsetsNow(at, partition)
       break
     case 'roleChanged':
       validate(at, event.partition)
@@ -437,6 +446,12 @@ function hasRecords({ position, replica }: FetchedPartition): boolean {
 
 function hasNewOffsets({ replica, sentHighWatermark, sentLogStartOffset }: FetchedPartition): boolean {
   return replica?.leader?.highWatermark !== sentHighWatermark || replica.log.logStartOffset !== sentLogStartOffset
+}
+
+function sendOffsetsNow(at: Step, partition: FetchedPartition): void {
+  if (partition.logCheck !== 'good') return
+  partition.sentHighWatermark = -1
+  makeReady(at, partition)
 }
 
 function makeReady({ session, effects }: Step, partition: FetchedPartition): void {

@@ -154,6 +154,21 @@ test('a replica that is alone after a restart serves the records that were commi
   })
 })
 
+test.each([
+  { stopped: 'the leader of two replicas stops', assignment: [1, 3], steps: [[1]] },
+  { stopped: 'two leaders stop in turn', assignment: [1, 2, 3], steps: [[1], [2]] },
+  { stopped: 'the leader and a follower stop together', assignment: [1, 2, 3], steps: [[1, 2]] },
+])('the last replica serves a record that was acknowledged just before $stopped', async ({ assignment, steps }) => {
+  const run = async (cluster: TestCluster) => {
+    await Promise.all([1, 2].map(id => cluster.start(id)))
+    await cluster.kafka.admin().createTopics([{ name: 't', assignments: [assignment], configs: { 'min.insync.replicas': '2' } }])
+    await produce(cluster, 't', ['a'])
+    for (const ids of steps) await Promise.all(ids.map(id => cluster.stop(id)))
+    expect(await readAll(cluster, 't', 1)).toEqual(['a'])
+  }
+  await withCluster(run, { voters: [3] })
+})
+
 test('without a majority, DescribeQuorum fails soon', async () => {
   await withCluster(async cluster => {
     cluster.kill(1)

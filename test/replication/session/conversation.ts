@@ -55,6 +55,7 @@ export class SessionConversation {
       replicaOf: (_, partition) => (this.#replicas.get(partition)?.isOpen === true ? this.#replicas.get(partition) : undefined),
       leaderEpochOf: (_, partition) => this.#leaderEpochs.get(partition),
       isThrottled: () => true,
+      isShuttingDown: () => this.#isShuttingDown,
       throttle: this.#throttle,
     },
   })
@@ -64,6 +65,7 @@ export class SessionConversation {
   readonly #reads: ((errorCode?: number) => string[])[] = []
   #tookBytes = 0
   #isTurnAwaited = false
+  #isShuttingDown = false
   #now = 0
 
   say(line: string): string[] {
@@ -115,6 +117,9 @@ export class SessionConversation {
       case 'start':
         replica.log.logStartOffset = Number(words[1])
         return this.#tell(replica, 'logStartMoved')
+      case 'shutdown':
+        this.#isShuttingDown = true
+        return this.#step({ type: 'shutdownBegan' })
       case 'localStart':
         replica.log.localStartOffset = Number(words[1])
         return []
