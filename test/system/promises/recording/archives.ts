@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka } from '../../../../src/index/kafka.ts'
+import { freePort } from '../../../free-ports.ts'
 import { type Contents, readContents } from '../contents.ts'
 import { end, flagsFor, start } from '../processes.ts'
 import { KEEP, save } from '../recorded.ts'
@@ -20,7 +21,7 @@ const SMALL_ARCHIVE = {
   'share.coordinator.state.topic.num.partitions': '2',
 }
 /** A node with a cluster secret waits for others, unless it is the only voter. */
-const ONLY_VOTER = { 'controller.quorum.voters': '1@127.0.0.1:33719' }
+const onlyVoterAt = (port: number) => ({ 'controller.quorum.voters': `1@127.0.0.1:${port}` })
 const ARCHIVED_AFTER_MS = 5000
 const SECRET = 'the secret of a recorded archive, which hides nothing\n'
 
@@ -38,7 +39,7 @@ export async function recordArchives(build: string, folder: string): Promise<voi
     const [archive, secret] = [join(kept, 'archive'), join(kept, 'secret')]
     mkdirSync(kept)
     writeFileSync(secret, SECRET, { mode: 0o600 })
-    const settings = flagsFor({ ...WITH_ACLS, ...SMALL_ARCHIVE, ...(name === 'archive' ? ONLY_VOTER : {}) })
+    const settings = flagsFor({ ...WITH_ACLS, ...SMALL_ARCHIVE, ...(name === 'archive' ? onlyVoterAt(await freePort()) : {}) })
     const node = await start(build, [
       '--console',
       'off',

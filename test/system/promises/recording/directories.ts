@@ -29,7 +29,7 @@ export async function recordDirectories(build: string, folder: string): Promise<
     rmSync(directory, { recursive: true })
   }
   const directory = mkdtempSync(join(tmpdir(), 'ottla-record-'))
-  const cluster = await start(build, ['-n', '3', '-d', directory, '-p', '33710'])
+  const cluster = await start(build, ['-n', '3', '-d', directory, '-p', '0'])
   await fill(cluster.bootstrap, 3)
   await new Promise(resolve => setTimeout(resolve, FOLLOWERS_COMPACT_MS))
   execFileSync(process.execPath, [join(build, 'dist/bin/ottla.js'), 'node', 'kill', '3', '-d', directory])
