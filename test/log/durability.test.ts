@@ -141,7 +141,7 @@ describe('flush.messages above 1', () => {
       }
       expect(calls.flushes).toBeLessThanOrEqual(1)
       await lab.crash({ power: true })
-      expect(lab.loose).toBe(true)
+      expect([lab.loose, lab.isDoubted]).toEqual([true, true])
     })
   })
 
@@ -177,7 +177,7 @@ describe('flush.messages above 1', () => {
       expect(lab.log.ackableOffset).toBe(lab.log.flushedOffset)
       await lab.acked()
       await lab.crash({ power: true })
-      expect(lab.loose).toBe(false)
+      expect([lab.loose, lab.isDoubted]).toEqual([false, false])
       expect(lab.log.logEndOffset).toBe(2)
     })
   })

@@ -35,6 +35,7 @@ export class Lab {
   meta!: Kv
   verdict!: Verdict
   loose = false
+  isDoubted = false
   highWatermark = 0
   /** The leader epoch of the partition. */
   leaderEpoch: number | undefined
@@ -105,6 +106,7 @@ export class Lab {
     this.log = opened.log
     this.verdict = opened.verdict
     this.loose = opened.loose
+    this.isDoubted = opened.isDoubted
     this.highWatermark = opened.highWatermark
     return opened.log
   }

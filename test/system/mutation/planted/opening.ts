@@ -63,7 +63,15 @@ export const OPENING: readonly Mutant[] = [
     file: 'src/log/log-store.ts',
     text: 'isDoubted: (opened.loose && !clean)',
     replacement: 'isDoubted: false',
+    also: [{ file: 'src/replication/leader/comparison.ts', text: "reason === 'doubted' || isStarting", replacement: 'isStarting' }],
     caughtBy: 'test/node/recovery/longest-log.test.ts',
+  },
+  {
+    name: 'damage: a log that a crash may have shortened is opened as a complete one',
+    file: 'src/log/log-store.ts',
+    text: 'isDoubted: (opened.loose && !clean)',
+    replacement: 'isDoubted: false',
+    caughtBy: 'test/log/durability.test.ts',
   },
   {
     name: 'damage: a restart ends the search after an unclean election',
