@@ -82,6 +82,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [7760295, 'a healthy leader whose followers both receive no large packets'],
     [7760990, 'a controller that returns during an election, which a voter with an older log then loses'],
     [194748057, 'a leader whose links drop large packets, and which no transaction reaches'],
+    [73908080, 'a healthy controller beside one broker that is down, and one whose link fails every second'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })

@@ -62,12 +62,20 @@ export class ReachComparison {
     const brokerIds = [...image.brokers.keys()]
     const otherIds = voterIds().filter(id => id !== nodeId && !silentIds().includes(id))
     if (!hasCause(otherIds.length)) return
+    // This node counts before and after the others, so that a broker which comes and goes is no evidence against it.
+    const countBefore = this.#countOwn(brokerIds)
     const counts = await Promise.all(otherIds.map(id => countReached(id, brokerIds, timeoutMs())))
     if (!hasCause(counts.filter(count => count > 0).length)) return
-    // This node counts last, so that brokers which return meanwhile are no evidence against it.
-    const ownCount = await countReached(nodeId, brokerIds, timeoutMs())
+    const ownCount = Math.max(...(await Promise.all([countBefore, this.#countOwn(brokerIds)])))
     if (!hasCause(counts.filter(count => count > ownCount).length)) return
     this.#env.logger.log('warn', 'resigned as active controller: other voters reach more brokers', { nodeId, silent: silentIds() })
     resign()
+  }
+
+  /** An unfenced broker counts as reached even if it would miss a ping, because its heartbeats arrive. */
+  async #countOwn(brokerIds: readonly number[]): Promise<number> {
+    const { nodeId, image, timeoutMs, countReached } = this.#o
+    const fencedIds = brokerIds.filter(id => image.brokers.get(id)?.fenced)
+    return brokerIds.length - fencedIds.length + (await countReached(nodeId, fencedIds, timeoutMs()))
   }
 }
