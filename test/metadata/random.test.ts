@@ -7,7 +7,6 @@ import { applyRecord, copyImage, emptyImage, type ImageChange, type MetadataImag
 import { decodeRecord, encodeRecord } from '../../src/metadata/image/records.ts'
 import { decodeSnapshot, differences, encodeSnapshot } from '../../src/metadata/image/snapshot.ts'
 import { assert } from '../../src/util/assert.ts'
-import { testSeries } from '../series.ts'
 import { Conversation } from './conversation.ts'
 import { checkImage, checkProgress } from './invariants.ts'
 
@@ -72,7 +71,8 @@ function randomRequest(image: MetadataImage, random: SeededRandom): string {
     case 20:
     case 21: {
       const partition = some([...(image.topics.get(topic)?.partitions ?? [])])
-      const target = [1, 2, 3, 4, 5].filter(() => random.integer(2) === 0).sort(() => random.integer(3) - 1)
+      const target: number[] = []
+      for (const id of [1, 2, 3, 4, 5]) if (random.integer(2) === 0) target.splice(random.integer(target.length + 1), 0, id)
       return `move ${topic}-${partition?.partition ?? 0} ${random.integer(4) === 0 ? 'back' : `to=${target}`}`
     }
     default:
@@ -100,7 +100,7 @@ function note(image: MetadataImage): void {
   }
 }
 
-testSeries(Array.from({ length: 15 }, (_, seed) => seed))(
+test.each(Array.from({ length: 15 }, (_, seed) => seed))(
   'seed %i: the rules hold after every request, and all ways give the same image',
   seed => {
     const random = new SeededRandom(seed, 'requests')
