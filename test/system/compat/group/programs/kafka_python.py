@@ -3,6 +3,7 @@
 import json
 import os
 import signal
+import ssl
 import sys
 import time
 
@@ -11,8 +12,26 @@ from kafka.admin import KafkaAdminClient
 from kafka.coordinator.assignors.cooperative_sticky import CooperativeStickyAssignor
 from kafka.coordinator.assignors.range import RangePartitionAssignor
 from kafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
-from kafka.errors import KafkaError
+from kafka.errors import KafkaConnectionError, KafkaError
 from kafka.structs import OffsetAndMetadata
+
+
+class TlsContext(ssl.SSLContext):
+    """A killed broker can reset a connection just before its handshake. kafka-python 3.0.13 does not expect an
+    OSError there, and never refreshes its metadata again."""
+
+    def wrap_socket(self, *args, **kwargs):
+        try:
+            return super().wrap_socket(*args, **kwargs)
+        except OSError as error:
+            raise KafkaConnectionError(error) from error
+
+
+def trusting(ca_file):
+    context = TlsContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(ca_file)
+    return context
+
 
 orders = json.loads(sys.argv[1])
 bootstrap, group, topic = orders["bootstrap"], orders["group"], orders["topic"]
@@ -22,7 +41,7 @@ SECURITY = (
     if "COMPAT_TLS_CA" not in os.environ
     else {
         "security_protocol": "SASL_SSL",
-        "ssl_cafile": os.environ["COMPAT_TLS_CA"],
+        "ssl_context": trusting(os.environ["COMPAT_TLS_CA"]),
         "sasl_mechanism": "SCRAM-SHA-256",
         "sasl_plain_username": os.environ["COMPAT_USER"],
         "sasl_plain_password": os.environ["COMPAT_PASSWORD"],
