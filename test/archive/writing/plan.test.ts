@@ -54,6 +54,13 @@ test.each([
   expect(textOf(changeOf(archived(listed), LOG, extents(copies), 250).extents)).toBe(expected)
 })
 
+test('after an unclean election, the archive ends where the new leader began, although its log has grown beyond the archive', () => {
+  const listed = { ...archived('tail 0-60'), epochs: LOG.epochs }
+  const log = { ...LOG, epochs: [...LOG.epochs, { epoch: 1, startOffset: 20 }] }
+  expect(changeOf(listed, log, []).endOffset).toBe(20)
+  expect(textOf(changeOf(listed, log, extents('tail 20-90')).extents)).toBe('tail 20-90')
+})
+
 test.each([
   ['', 'segment 0-100'],
   ['segment 0-130', 'segment 130-200'],

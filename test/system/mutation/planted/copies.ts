@@ -79,7 +79,7 @@ export const COPIES: readonly Mutant[] = [
     file: 'src/archive/writing/plan.ts',
     text: 'agreedEndOffset(listed, log.epochs, log.logEndOffset)',
     replacement: 'agreedEndOffset(listed, [], log.logEndOffset)',
-    caughtBy: 'test/archive/writing/copying.exam.ts',
+    caughtBy: 'test/archive/writing/plan.test.ts',
   },
   {
     name: 'the archive cuts the positions of groups after the records',
