@@ -128,10 +128,12 @@ class Copy {
     if (status !== 0) throw new Error(`The copy could not be built (status ${status}):\n${output.slice(-2000)}`)
   }
 
+  /** The status is null if the time is over. A process that crashes says nothing about the bug, so that is an error. */
   #run(script: string, args: readonly string[], timeout: number): { status: number | null; output: string } {
     const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0', [COUNTS_VARIABLE]: undefined }
     const options = { cwd: this.folder, env, encoding: 'utf8', timeout, killSignal: 'SIGKILL', maxBuffer: 1 << 28 } as const
-    const { status, stdout, stderr } = spawnSync(process.execPath, [join(this.folder, script), ...args], options)
+    const { status, signal, error, stdout, stderr } = spawnSync(process.execPath, [join(this.folder, script), ...args], options)
+    if (signal !== null && error === undefined) throw new Error(`${script} crashed with ${signal}:\n${stderr.slice(-2000)}`)
     return { status, output: stdout + stderr }
   }
 }
