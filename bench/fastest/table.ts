@@ -1,4 +1,5 @@
 // The second comparison: Ottla beside kfake and beside the floor of Node, all acknowledging from the page cache.
+import { markdown } from '../../build/generated-blocks.ts'
 import { type Figure, median, show } from '../results.ts'
 
 interface Line {
@@ -29,7 +30,7 @@ export function fastestTable(figures: readonly Figure[]): string {
     const values = figures.find(({ row }) => row.id === id)?.values
     if (values?.ottla === undefined) return []
     const measured = [values.floor, values.kfake].map(rounds => (rounds ? `${show(median(values.ottla!) / median(rounds))}×` : '–'))
-    return [`| ${[what, ...measured, goal === undefined ? '' : `≤ ${goal}`].join(' | ')} |`]
+    return [[what, show(median(values.ottla)), goal === undefined ? '' : `≤ ${goal}`, ...measured]]
   })
-  return ['| what | Ottla ÷ floor of Node | Ottla ÷ kfake | goal for Ottla, in that unit |', '|---|--:|--:|--:|', ...rows].join('\n')
+  return markdown([['what', 'Ottla', 'goal', 'Ottla ÷ floor of Node', 'Ottla ÷ kfake'], ...rows], '---|--:|--:|--:|--:')
 }
