@@ -1,0 +1,2 @@
+export { setup }
+declare function setup(): Promise<void>;
