@@ -3,11 +3,11 @@
 
 import { aheadOf, type ManualFigure } from './manual.ts'
 
-const WIDTH = 860
+const WIDTH = 890
 const ROW_HEIGHT = 28
 const TOP = 92
 const LEFT = 370
-const RIGHT = WIDTH - 120
+const RIGHT = WIDTH - 150
 /** The ends of the scale: Kafka is 5 times better, and Ottla 1,000 times. */
 const LOWEST = 0.2
 const HIGHEST = 1000
