@@ -1,9 +1,10 @@
 // TLS for a connection that we open.
 import { isIP, type TcpNetConnectOpts } from 'node:net'
-import { connect, type TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import { formatAddress } from '../../../util/address.ts'
 import { type ClientTls, type ConnectOptions, EnvError } from '../../env.ts'
 import { codeOf } from '../errors.ts'
+import { connectTls } from './connect.ts'
 import { clientPsk, isDistrust, reasonOf, secureContext } from './keys.ts'
 import { subjectOf } from './subject.ts'
 
@@ -23,7 +24,7 @@ export class TlsDialler {
   connect(options: TcpNetConnectOpts): TLSSocket {
     const { rejectUnauthorized = true, servername } = this.#tls
     const name = servername ?? options.host ?? 'localhost'
-    const socket = connect({
+    const socket = connectTls({
       ...options,
       secureContext: this.#context,
       ...clientPsk(this.#tls),
