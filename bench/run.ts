@@ -95,8 +95,6 @@ const isSaved = !values.quick && !values.alone && against === undefined
 /** @returns the cells that failed, each with its reason */
 async function measure(): Promise<string[]> {
   if (process.platform !== 'linux') refuse('The benchmarks need Linux: they read CPU time and memory from /proc.')
-  // `npm run` exports this setting of .npmrc. It would refuse the clients that run on the newer Node which is installed with them.
-  delete process.env['npm_config_engine_strict']
   await localKafka().catch((error: Error) => refuse(error.message))
   const bench = new Bench({ quick: values.quick, rounds, tieredGigabytes, archive: values.archive, against, alone: values.alone, peers })
   const failures: string[] = []
