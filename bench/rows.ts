@@ -200,7 +200,13 @@ export const ROWS: readonly Row[] = [
   ...limping('link', 'one loses 30 % of its packets', 150),
   ...limping('controller', 'the controller loses 30 % of its packets', 150),
   ...limping('disk', 'one disk takes 200 ms a write', 150),
-  { id: 'slow-majority.one', what: "kill -9 of the controller, one voter's flushes take 400 ms", unit: 'ms', better: 'lower', limit: 5000 },
+  {
+    id: 'slow-majority.one',
+    what: "kill -9 of the controller, one voter's flushes take 400 ms (given up after 120 s)",
+    unit: 'ms',
+    better: 'lower',
+    limit: 5000,
+  },
   {
     id: 'slow-majority.all',
     what: 'kill -9 of the controller, all flushes take 2 s (given up after 120 s)',

@@ -26,7 +26,7 @@ const CASES = [
 export async function benchLimping(bench: Bench): Promise<void> {
   const whyNot = await Network.whyNot(network => network.lose(1, LOSS_PERCENT))
   if (whyNot !== undefined) return bench.say(`left out, because it needs root, iproute2 and nftables: ${whyNot}`)
-  for (let round = 0; round < bench.rounds(1); round++) {
+  for (let round = 0; round < bench.rounds(3); round++) {
     for (const peer of bench.peerNames.filter(name => name !== 'kafka')) {
       // Ottla remembers which node has limped, so each fault gets a new cluster.
       for (const each of CASES) {
