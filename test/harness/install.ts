@@ -67,6 +67,12 @@ export async function install(sources: string, o: { fetch: boolean; wanted(clien
 
 const skipped: Missing = { missing: 'not asked for' }
 
+/** The reasons why requested clients could not be installed. */
+export function failuresOf({ npm, binding, jars, go, python }: Installed): string[] {
+  const outcomes = new Set([npm, binding, ...jars.values(), go, python])
+  return [...outcomes].flatMap(outcome => (isMissing(outcome) && outcome !== skipped ? [outcome.missing] : []))
+}
+
 async function attempt<T extends string>(get: () => Promise<T>): Promise<T | Missing> {
   try {
     return await get()

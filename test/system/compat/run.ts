@@ -12,7 +12,7 @@ import { Kafka } from '../../../src/client/kafka.ts'
 import { realEnv } from '../../../src/env/real/env.ts'
 import { silentLogger } from '../../../src/env/real/logger.ts'
 import { type Broker, startBroker } from '../../harness/broker.ts'
-import { type Installed, install, isMissing, JAVA_VERSIONS } from '../../harness/install.ts'
+import { failuresOf, type Installed, install, isMissing, JAVA_VERSIONS } from '../../harness/install.ts'
 import { killLeftovers } from '../../harness/process.ts'
 import { buildSuites, type Suite } from './checks.ts'
 import { type Check, type Client, expectEqual, expectTrue, type World } from './client-contract.ts'
@@ -86,7 +86,11 @@ async function main(): Promise<number> {
     (only === undefined || only.some(name => client === name || client.startsWith(`${name} `))) &&
     (!values.secure || SECURED.includes(client))
   const installed = await install(SOURCES, { fetch: !values['no-install'], wanted })
-  if (values.install) return 0
+  if (values.install) {
+    const failures = failuresOf(installed)
+    for (const failure of failures) process.stderr.write(`compat: not installed: ${failure}\n`)
+    return only !== undefined && failures.length > 0 ? 1 : 0
+  }
 
   const data = mkdtempSync(join(tmpdir(), 'ottla-compat-'))
   const broker = values.bootstrap === undefined ? await startBroker(['--port', '0', '--data', data]) : undefined
