@@ -86,7 +86,7 @@ function say(what: string): void {
 }
 
 /** Installs Debian packages if this process is root on Debian; otherwise does nothing. */
-async function debian(names: readonly string[]): Promise<void> {
+export async function debian(names: readonly string[]): Promise<void> {
   if (process.getuid?.() !== 0 || !(await works('apt-get', ['--version']))) return
   say(`installing ${names.join(' ')} from Debian`)
   const options: RunOptions = { timeoutMs: 300_000, expect: 'any', env: { DEBIAN_FRONTEND: 'noninteractive' } }

@@ -19,10 +19,12 @@ export interface Check {
   /** Time limit. Missing: 45. */
   readonly minutes?: number
   /**
-   * Checks run one after another, because they share installed clients and tools. Those of the `second` lane share none with the
-   * others, and run beside them. Those that judge times run `alone`, at the end.
+   * The checks of a lane run one after another, and the lanes run beside each other. Missing: the lane of other people's clients.
+   * - `computing`: each check can keep two cores busy, whereas the other lanes mostly wait.
+   * - `tools`: each check installs servers with `.ci/with-tools`.
+   * - `alone`: the check judges times, so it runs after all other lanes.
    */
-  readonly lane?: 'second' | 'alone'
+  readonly lane?: 'computing' | 'tools' | 'alone'
 }
 
 const harness = (name: Harness, args = '') => `node ${programOf(name)} ${args}`.trim()
@@ -41,7 +43,7 @@ function simulator(name: string, seedCount: number, what: string): Check {
   return {
     name: `sim-${name}`,
     page: 'reliability',
-    lane: 'second',
+    lane: 'computing',
     what,
     commands: [`node dist/fuzz/main.js ${name} --seeds $SEED..$((SEED + ${seedCount - 1})) --jobs 2 --twice 20`],
     unit: 'seeds',
@@ -114,6 +116,7 @@ export const CHECKS: readonly Check[] = [
   },
   {
     name: 'disasters',
+    lane: 'tools',
     page: 'reliability',
     what: 'all disks are lost, and the cluster is restored from a folder, moto and gofakes3',
     commands: [`.ci/with-tools ${harness('scenario', 'disasters')}`],
@@ -143,7 +146,7 @@ export const CHECKS: readonly Check[] = [
     { length: MUTANT_PARTS },
     (_, i): Check => ({
       name: `mutants-${i + 1}`,
-      lane: 'second',
+      lane: 'computing',
       page: 'reliability',
       what: 'bugs planted in Ottla, which its tests must catch',
       commands: [harness('mutate', `--part ${i + 1}/${MUTANT_PARTS}`)],
@@ -154,7 +157,7 @@ export const CHECKS: readonly Check[] = [
   ),
   {
     name: 'bugs-simulation',
-    lane: 'second',
+    lane: 'computing',
     page: 'reliability',
     what: '`ottla/simulation` finds the bugs of example programs, and passes their fixed versions',
     commands: [harness('mistakes', '--pass 50')],
@@ -164,6 +167,7 @@ export const CHECKS: readonly Check[] = [
   ...['Python', 'Node', 'Go', 'Java'].map(
     (language): Check => ({
       name: `bugs-${language.toLowerCase()}`,
+      lane: 'tools',
       page: 'reliability',
       what: `\`ottla chaos run\` does the same with programs in ${language}`,
       commands: [`env CI_ALL_SERVERS=1 ${CHAOS_PROGRAMS} --only ${language.toLowerCase()}/ --jobs 4`],
@@ -173,6 +177,7 @@ export const CHECKS: readonly Check[] = [
   ),
   {
     name: 'advice',
+    lane: 'tools',
     page: 'reliability',
     what: 'programs that follow the advice of a chaos run pass it',
     commands: [`${CHAOS_PROGRAMS} --advice --jobs 4`],
@@ -230,7 +235,7 @@ export const CHECKS: readonly Check[] = [
   ...Object.entries(KAFKA_JOBS).map(
     ([name, jobs]): Check => ({
       name: `kafka-${name}`,
-      lane: 'second',
+      lane: 'computing',
       page: 'conformance',
       what: `Apache Kafka's own tests, part \`${name}\``,
       commands: [harness('kafka-tests', `--part ${name} --jobs ${jobs}`)],

@@ -24,7 +24,8 @@ export async function inLanes(checks: readonly Check[], run: (check: Check) => P
   const runLane = async (lane: Check['lane']) => {
     for (const check of checks) if (check.lane === lane) await run(check)
   }
-  await Promise.all([runLane(undefined), runLane('second')])
+  const lanes = new Set(checks.map(({ lane }) => lane).filter(lane => lane !== 'alone'))
+  await Promise.all([...lanes].map(runLane))
   await runLane('alone')
 }
 

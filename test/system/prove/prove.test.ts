@@ -141,8 +141,8 @@ test('the pages show the saved results; `npm run prove -- --pages` writes them',
     expect(readFileSync(join(ROOT, path), 'utf8').replaceAll('\r\n', '\n')).toBe(text)
 })
 
-test('two lanes run beside each other, and a check that needs the machine waits for both', async () => {
-  const lanes = { alone: 'alone', a: undefined, b: 'second', c: 'second' } as const
+test('the lanes run beside each other, and a check that needs the machine waits for all', async () => {
+  const lanes = { alone: 'alone', a: undefined, b: 'computing', c: 'computing', d: 'tools' } as const
   const events: string[] = []
   await inLanes(
     Object.entries(lanes).map(([name, lane]) => ({ ...check(name), ...(lane && { lane }) })),
@@ -152,5 +152,5 @@ test('two lanes run beside each other, and a check that needs the machine waits 
       events.push(`-${name}`)
     },
   )
-  expect(events.join(' ')).toBe('+a +b -a -b +c -c +alone -alone')
+  expect(events.join(' ')).toBe('+a +b +d -a -b +c -d -c +alone -alone')
 })

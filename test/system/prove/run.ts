@@ -5,7 +5,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import { ROOT } from '../../../build/root.ts'
-import { cacheDirectory } from '../../harness/install.ts'
+import { cacheDirectory, debian } from '../../harness/install.ts'
+import { SUITES } from '../foreign/suites.ts'
 import { CHECKS, type Check } from './checks.ts'
 import { execute, inLanes } from './execution.ts'
 import { HARNESSES, type Harness, programOf } from './harnesses.ts'
@@ -42,6 +43,7 @@ async function main(harness: Harness | undefined, args: string[], o: { only?: st
 }
 
 async function runAll(checks: readonly Check[], fingerprints: ReadonlyMap<string, string>): Promise<void> {
+  if (checks.length > 1) await installSharedTools()
   const interruption = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort())
   const git = (...args: string[]) => execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim()
@@ -65,6 +67,15 @@ async function runAll(checks: readonly Check[], fingerprints: ReadonlyMap<string
   })
   if (interruption.signal.reason === SOURCE_CHANGED) command.error(SOURCE_CHANGED)
   if (interruption.signal.aborted) command.error('Interrupted. The results of finished checks are saved.', { exitCode: 130 })
+}
+
+/**
+ * Two lanes must not install Debian's packages or Kafka's jars at the same time. A run that continues on another machine also needs
+ * the tools of the checks that it leaves out. If an installation fails, the checks that need it say so.
+ */
+async function installSharedTools(): Promise<void> {
+  await debian([...new Set(['kcat', ...SUITES.flatMap(suite => suite.debian ?? [])])])
+  spawnSync(join(ROOT, '.ci/tools'), { stdio: 'inherit' })
 }
 
 function detailOf({ name }: Check): string {
