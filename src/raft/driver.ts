@@ -1,6 +1,6 @@
 // The I/O around the Raft state machine (core/raft.ts). The driver feeds it events, and performs its effects on the disk (writer.ts), the
 // network, the timers and the QuorumListener. A single voter runs the same code: it elects itself, and needs no messages or timers.
-import { type Env, type Kv, nextTurn, type Timer, type WhenFull } from '../env/env.ts'
+import { type Env, type Kv, nextTurn, sleep, type Timer, type WhenFull } from '../env/env.ts'
 import { KafkaError, NOT_CONTROLLER } from '../protocol/errors.ts'
 import { assert, unreachable } from '../util/assert.ts'
 import { AcknowledgedStore, type StoredOffsets } from './acknowledged-store.ts'
@@ -8,7 +8,7 @@ import { committedOf, epochsBefore, epochsOfSnapshot, isLeadersHistory } from '.
 import { wasLargeChange } from './core/large-changes.ts'
 import { isMajoritySilent, isOftenCutOff, majorityFollowedAt } from './core/leading.ts'
 import { epochAt } from './core/log-index.ts'
-import { type ChangeRefusal, refusalOf, type VoterChange } from './core/membership.ts'
+import { type ChangeRefusal, laggingIdsOf, refusalOf, type VoterChange } from './core/membership.ts'
 import {
   type CommittedEntry,
   type Leadership,
@@ -37,6 +37,8 @@ const RESPONSE_BYTES = 1024 * 1024
 const DELIVERED_AT_ONCE = 10_000
 /** A timer that fires more than this late shows that the process was busy. */
 const LATE_TIMER_MS = 3
+/** The time that nodes get to flush the entry of `testVoters`. It allows for two flushes of 2 s in a row. */
+const VOTER_TEST = { fetchTimeouts: 5, pollMs: 10 }
 const NOTHING = Buffer.alloc(0)
 const SNAPSHOT_EVERY_ENTRIES = 20_000
 const SNAPSHOT_EVERY_BYTES = 16 * 1024 * 1024
@@ -329,18 +331,43 @@ export class RaftDriver implements Quorum {
   }
 
   /**
+   * Checks that the quorum could commit after this change: appends an empty entry, and waits until the nodes that the change relies on
+   * have flushed it. An idle log would not show a hung disk. Leader only, and not from inside a callback of the quorum.
+   * @returns the reason for a refusal; undefined if `changeVoters` may follow
+   */
+  async testVoters(change: VoterChange): Promise<ChangeRefusal | undefined> {
+    const { epoch } = this
+    const refusal = this.#prepareChange(change)
+    if (refusal !== undefined && refusal.why !== 'leads') return refusal
+    this.#step({ type: 'proposed', proposals: [[NOTHING]] })
+    const endOffset = this.#state.log.endOffset
+    // The polls are counted, so that a pause of this process does not use up the time.
+    for (let leftMs = VOTER_TEST.fetchTimeouts * this.#state.fetchTimeoutMs; ; leftMs -= VOTER_TEST.pollMs) {
+      await sleep(this.#env.clock, VOTER_TEST.pollMs)
+      if (this.#phase !== 'running' || this.#state.role !== 'leader' || this.#state.epoch !== epoch) return { why: 'notLeading' }
+      const nodeIds = laggingIdsOf(this.#state, change, endOffset)
+      if (nodeIds.length === 0) return undefined
+      if (leftMs <= 0) return { why: 'stalled', nodeIds }
+    }
+  }
+
+  /**
    * Adds or removes a voter. Leader only, and not from inside a callback of the quorum.
    * @returns the log end offset after the change, which is committed like any proposal; or the reason for a refusal
    */
   changeVoters(change: VoterChange): number | ChangeRefusal {
-    assert(!this.#isStepping, 'changeVoters must not be called from a callback of the quorum')
-    if (this.#phase !== 'running') return { why: 'notLeading' }
-    // Append the queued proposals first, because `propose` has already returned their offsets.
-    this.#appendProposals(this.epoch)
-    const refusal = refusalOf(this.#state, change, this.#env.clock.now())
+    const refusal = this.#prepareChange(change)
     if (refusal !== undefined) return refusal
     this.#step({ type: 'votersChanged', change })
     return this.logEndOffset
+  }
+
+  #prepareChange(change: VoterChange): ChangeRefusal | undefined {
+    assert(!this.#isStepping, 'the voters must not be changed from a callback of the quorum')
+    if (this.#phase !== 'running') return { why: 'notLeading' }
+    // Append the queued proposals first, because `propose` has already returned their offsets.
+    this.#appendProposals(this.epoch)
+    return refusalOf(this.#state, change, this.#env.clock.now())
   }
 
   /**

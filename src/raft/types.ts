@@ -97,7 +97,7 @@ export type RaftEvent =
   | { readonly type: 'flushed'; readonly endOffset: number; readonly generation: number }
   /** Leader only. Adds or removes a voter, unless `refusalOf` (core/membership.ts) returns a reason to refuse the change. */
   | { readonly type: 'votersChanged'; readonly change: VoterChange }
-  /** Leader only. Each proposal becomes one batch, and no payload is empty. The driver has computed their offsets from `log.endOffset`. */
+  /** Leader only. Each proposal becomes one batch. The driver has computed their offsets from `log.endOffset`. */
   | { readonly type: 'proposed'; readonly proposals: readonly (readonly Uint8Array[])[] }
   /**
    * This node's own snapshot of committed state is on disk. The log now begins at `startOffset`, at most at the end of the snapshot.

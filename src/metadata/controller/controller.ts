@@ -45,6 +45,7 @@ export type { ControllerOperations, OperationResult } from './operations.ts'
 export interface ControllerOptions {
   readonly quorum: Quorum & {
     describe(): QuorumDescription
+    testVoters(change: VoterChange): Promise<ChangeRefusal | undefined>
     changeVoters(change: VoterChange): number | ChangeRefusal
     resign(): void
     announceLargeChange?(): Promise<void>
@@ -245,7 +246,9 @@ export class Controller {
     const { quorum, publisher } = this.#options
     const { response: change, offset: decidedAt } = await this.#decide(image => ({ records: [], response: changeOf(image) }))
     if ('errorCode' in change) return { response: change, offset: decidedAt }
-    const made = quorum.changeVoters(change)
+    const objection = await quorum.testVoters(change)
+    if (this.#pending === undefined) throw new KafkaError(NOT_CONTROLLER)
+    const made = objection ?? quorum.changeVoters(change)
     if (typeof made === 'number') {
       await new Promise<void>((resolve, reject) => {
         this.#waiting.push({ offset: made, resolve, reject })

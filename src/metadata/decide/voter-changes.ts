@@ -78,6 +78,14 @@ export function refusalOfChange({ voter }: VoterChange, refusal: ChangeRefusal):
           `from ${refusal.silent.length === 1 ? 'node' : 'nodes'} ${refusal.silent.join(', ')}. ` +
           `Start ${refusal.silent.length === 1 ? 'it' : 'them'}, or first remove the voters that are permanently lost.`,
       )
+    case 'stalled': {
+      const [noun, verb, owner] = refusal.nodeIds.length === 1 ? ['node', 'does', 'its'] : ['nodes', 'do', 'their']
+      return apiError(
+        REQUEST_TIMED_OUT,
+        `This change would make the quorum depend on ${noun} ${refusal.nodeIds.join(', ')}, which ${verb} not acknowledge new entries of ` +
+          `the metadata log. Check ${owner} disk and network, and try again.`,
+      )
+    }
   }
 }
 

@@ -8,12 +8,15 @@
 // - A removed voter can be elected until its removal is committed, because it may have the newest log. It does not count towards a
 //   majority, and resigns when the removal is committed.
 // - A change is refused if no majority of the new set is reachable. Kafka appends such a change, and can then commit nothing.
+// - A node whose disk hangs, or whose link stalls, still fetches. So the leader first appends an empty entry, which an added node and a
+//   majority of the new set must flush (`testVoters` in ../driver.ts).
 
 import type { Voter } from '../types.ts'
 import { encodeVoters } from '../voter-entry.ts'
 import { isSameVoter, isVoter, majorityOf } from '../voters.ts'
 import { appendProposals } from './leading.ts'
 import { epochAt } from './log-index.ts'
+import { replicaKey } from './replica-progress.ts'
 import type { RaftState, Step } from './state.ts'
 
 export interface VoterChange {
@@ -37,6 +40,8 @@ export type ChangeRefusal =
   | { readonly why: 'leads' }
   /** The new set would have no reachable majority. `silent` are its unreachable voters, `needed` is the number that must be reachable. */
   | { readonly why: 'noMajority'; readonly silent: readonly number[]; readonly needed: number }
+  /** These nodes have not flushed a new entry in time. The change adds one of them, or the new majority needs one. */
+  | { readonly why: 'stalled'; readonly nodeIds: readonly number[] }
 
 /** The reason why this change cannot be made now; undefined if it can. */
 export function refusalOf(state: RaftState, change: VoterChange, now: number): ChangeRefusal | undefined {
@@ -55,6 +60,16 @@ export function refusalOf(state: RaftState, change: VoterChange, now: number): C
 export function changeVoters(step: Step, change: VoterChange): void {
   const { state, now } = step
   if (refusalOf(state, change, now) === undefined) appendProposals(step, [[encodeVoters(votersAfter(state, change))]])
+}
+
+/** The nodes that hold up the change. Empty if an added node and a majority of the new set have flushed the log up to `endOffset`. */
+export function laggingIdsOf(state: RaftState, change: VoterChange, endOffset: number): number[] {
+  const flushedOffsetOf = (voter: Voter) =>
+    isSameVoter(voter, state) ? state.log.flushedOffset : (state.leader.replicas.get(replicaKey(voter))?.flushedOffset ?? 0)
+  if (change.type === 'add' && flushedOffsetOf(change.voter) < endOffset) return [change.voter.nodeId]
+  const voters = votersAfter(state, change)
+  const lagging = voters.filter(voter => flushedOffsetOf(voter) < endOffset)
+  return voters.length - lagging.length >= majorityOf(voters) ? [] : lagging.map(({ nodeId }) => nodeId)
 }
 
 function whyNotAdded(state: RaftState, voter: Voter, now: number): ChangeRefusal | undefined {

@@ -62,6 +62,8 @@ class HandMovedQuorum implements Quorum {
     return { leaderId, epoch, highWatermark, voters: [], observers: [] }
   }
 
+  async testVoters(): Promise<undefined> {}
+
   changeVoters(): ChangeRefusal {
     return { why: 'notLeading' }
   }

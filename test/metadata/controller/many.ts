@@ -250,6 +250,8 @@ class TestQuorum implements Quorum {
     return { epoch, leaderId, highWatermark, voters: replicas.slice(0, 3), observers: replicas.slice(3) }
   }
 
+  async testVoters(): Promise<undefined> {}
+
   changeVoters(): ChangeRefusal {
     return { why: 'notLeading' }
   }

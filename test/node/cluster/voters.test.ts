@@ -1,6 +1,7 @@
 // The voters of the metadata log change while the cluster serves. KIP-853.
 import { describe, expect, test } from 'vitest'
-import { DUPLICATE_VOTER, INVALID_REQUEST, VOTER_NOT_FOUND } from '../../../src/protocol/errors.ts'
+import { sleep } from '../../../src/env/env.ts'
+import { DUPLICATE_VOTER, INVALID_REQUEST, REQUEST_TIMED_OUT, VOTER_NOT_FOUND } from '../../../src/protocol/errors.ts'
 import { hostOf, INTERNAL_PORT, type TestCluster, withCluster } from './test-cluster.ts'
 
 /** Changes a voter through any node. Default for the directory: the one that the leader knows for the node. */
@@ -22,6 +23,10 @@ async function change(
 }
 
 const FINE = { errorCode: 0, errorMessage: null }
+const relyingOn = (id: number) => ({
+  errorCode: REQUEST_TIMED_OUT,
+  errorMessage: expect.stringContaining(`depend on node ${id}, which does not acknowledge new entries`),
+})
 const votersAt = (cluster: TestCluster, id: number) => cluster.node(id).quorum.voters.map(({ nodeId }) => nodeId)
 const serves = (cluster: TestCluster, topic: string) => cluster.kafka.admin().createTopics([{ name: topic }])
 
@@ -122,6 +127,56 @@ describe('the voters', () => {
     })
   })
 
+  test('a broker whose disk hangs in an idle cluster becomes a voter only when the disk works again', async () => {
+    await withCluster(
+      async cluster => {
+        await cluster.start(2)
+        await sleep(cluster.clientEnv.clock, 5000)
+        cluster.hangDisk(2)
+        expect(await change(cluster, 'add', 2)).toEqual(relyingOn(2))
+        await serves(cluster, 'after-the-refusal')
+        cluster.healDisk(2)
+        expect(await change(cluster, 'add', 2)).toEqual(FINE)
+      },
+      { voters: [1], brokers: [1, 2] },
+    )
+  })
+
+  test('beside a voter whose disk hangs, no healthy voter is removed, but that voter is', async () => {
+    await withCluster(async cluster => {
+      await sleep(cluster.clientEnv.clock, 5000)
+      const leader = cluster.controllerId!
+      const [hung, healthy] = [1, 2, 3].filter(id => id !== leader)
+      cluster.hangDisk(hung!)
+      for (const id of [healthy!, leader]) expect(await change(cluster, 'remove', id, { at: leader })).toEqual(relyingOn(hung!))
+      expect(cluster.controllerId).toBe(leader)
+      expect(await change(cluster, 'remove', hung!, { at: healthy! })).toEqual(FINE)
+      cluster.healDisk(hung!)
+    })
+  })
+
+  test('one of two voters whose disk hangs is removed, although nothing can be committed until then', async () => {
+    await withCluster(
+      async cluster => {
+        await sleep(cluster.clientEnv.clock, 5000)
+        const leader = cluster.controllerId!
+        cluster.hangDisk(3 - leader)
+        expect(await change(cluster, 'remove', 3 - leader, { at: leader })).toEqual(FINE)
+        expect(votersAt(cluster, leader)).toEqual([leader])
+        cluster.healDisk(3 - leader)
+      },
+      { voters: [1, 2], brokers: [1, 2] },
+    )
+  })
+
+  test('a broker whose disk pauses for 4 s becomes a voter after that', async () => {
+    await withCluster(async cluster => {
+      await cluster.start(4)
+      cluster.hangDisk(4, { ms: 4000 })
+      expect(await change(cluster, 'add', 4)).toEqual(FINE)
+    })
+  })
+
   test('mistakes are refused with advice', async () => {
     await withCluster(async cluster => {
       await cluster.until('somebody leads', () => cluster.controllerId !== undefined)
@@ -131,8 +186,7 @@ describe('the voters', () => {
       const [dead, alive] = [1, 2, 3].filter(id => id !== cluster.controllerId)
       cluster.kill(dead!)
       await cluster.until('it is silent', () => cluster.node(cluster.controllerId!).image.brokers.get(dead!)!.fenced)
-      const { clock } = cluster.clientEnv
-      await new Promise<void>(resolve => clock.setTimer(5000, resolve))
+      await sleep(cluster.clientEnv.clock, 5000)
       expect(await change(cluster, 'remove', alive!)).toMatchObject({
         errorCode: INVALID_REQUEST,
         errorMessage: expect.stringContaining(`no response from node ${dead}. Start it, or`),
