@@ -16,6 +16,8 @@ import { kafkaOf, type Stage, untilNoCalm } from './workloads.ts'
 const THERE_ALREADY = 'TOPIC_ALREADY_EXISTS'
 const GONE_ALREADY = 'UNKNOWN_TOPIC_OR_PARTITION'
 const RETRY_MS = 100
+/** Longer than two of the longest hangs of a disk, during which a cluster that needs this disk acknowledges nothing. */
+const DELIVERY_TIMEOUT_MS = 360_000
 /** The broker's clock may be hours behind the client's, so all timestamps are accepted. */
 const ANY_TIME = { 'message.timestamp.after.max.ms': '9223372036854775807' }
 
@@ -127,7 +129,8 @@ export async function churn(env: Env, stage: Stage, random: SeededRandom): Promi
     if (random.chance(0.3)) await untilDone(env, added, () => admin.createPartitions([{ name, count: 2 }]))
     await writeAndRead(kafka, { topic: name, round, stage, random }).catch(error => {
       // For some seconds, the only reachable node was one that was cut off before it learned of the topic.
-      if (!(error instanceof KafkaError && error.codeName === GONE_ALREADY)) throw error
+      // Or no broker was reachable while the producer waited for the topic's metadata. In both cases the record was not sent.
+      if (!(error instanceof KafkaError && [GONE_ALREADY, 'REQUEST_TIMED_OUT'].includes(error.codeName))) throw error
     })
     await untilDone(env, GONE_ALREADY, () => admin.deleteTopics([name]))
     await sleep(env.clock, random.integer(300))
@@ -140,7 +143,7 @@ async function writeAndRead(kafka: Kafka, o: { topic: string; round: number; sta
   const topicId = stage.topicIdOf?.(topic)
   // A delayed request to delete or create the topic may arrive only now, so that this is another topic.
   const isAnother = () => stage.topicIdOf?.(topic) !== topicId
-  const producer = kafka.producer({ acks: -1, idempotent: true })
+  const producer = kafka.producer({ acks: -1, idempotent: true, deliveryTimeoutMs: DELIVERY_TIMEOUT_MS })
   const sent: string[] = []
   for (let i = random.integerBetween(1, 5); i > 0; i--) {
     const id = recordId(`churn-${round}`, i, random.integer(100))

@@ -91,6 +91,18 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(59445803, clusterPlanOf(59445803)))).toEqual([])
   })
 
+  test('seed 155007535, in which the only broker waits 10 s for its disk while it restarts, skips a short-lived topic', async () => {
+    expect(reasonsOf(await simulate(155007535, clusterPlanOf(155007535)))).toEqual([])
+  })
+
+  test('a write to a new topic outlasts a hang of the only disk for two minutes', async () => {
+    const hang: Trouble = { type: 'hungDisk', aim: 'any', operations: {}, ms: 130_000 }
+    const drawn = clusterPlanOf(70562976)
+    const alone: Plan = { ...drawn, nodes: 1, voters: 1, quorum: 'as it is', topics: drawn.topics.slice(0, 1), badDisks: 0 }
+    const plan: Plan = { ...alone, producers: [], consumers: 0, groups: [], troubles: [{ afterEvents: 150, trouble: hang }] }
+    expect(reasonsOf(await simulate(70562976, plan))).toEqual([])
+  })
+
   test('overload seed 118, in which the busy controller looks slower than its equals, stays calm', async () => {
     const result = await simulate(118, overloadPlanOf(118))
     expect(reasonsOf(result)).toEqual([])
