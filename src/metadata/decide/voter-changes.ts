@@ -80,8 +80,9 @@ export function refusalOfChange({ voter }: VoterChange, refusal: ChangeRefusal):
       )
     case 'stalled': {
       const [noun, verb, owner] = refusal.nodeIds.length === 1 ? ['node', 'does', 'its'] : ['nodes', 'do', 'their']
+      // Clients would retry after REQUEST_TIMED_OUT, and in the end report their own timeout instead of this cause.
       return apiError(
-        REQUEST_TIMED_OUT,
+        INVALID_REQUEST,
         `This change would make the quorum depend on ${noun} ${refusal.nodeIds.join(', ')}, which ${verb} not acknowledge new entries of ` +
           `the metadata log. Check ${owner} disk and network, and try again.`,
       )

@@ -1,7 +1,7 @@
 // The voters of the metadata log change while the cluster serves. KIP-853.
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
-import { DUPLICATE_VOTER, INVALID_REQUEST, REQUEST_TIMED_OUT, VOTER_NOT_FOUND } from '../../../src/protocol/errors.ts'
+import { DUPLICATE_VOTER, INVALID_REQUEST, VOTER_NOT_FOUND } from '../../../src/protocol/errors.ts'
 import { hostOf, INTERNAL_PORT, type TestCluster, withCluster } from './test-cluster.ts'
 
 /** Changes a voter through any node. Default for the directory: the one that the leader knows for the node. */
@@ -24,7 +24,7 @@ async function change(
 
 const FINE = { errorCode: 0, errorMessage: null }
 const relyingOn = (id: number) => ({
-  errorCode: REQUEST_TIMED_OUT,
+  errorCode: INVALID_REQUEST,
   errorMessage: expect.stringContaining(`depend on node ${id}, which does not acknowledge new entries`),
 })
 const votersAt = (cluster: TestCluster, id: number) => cluster.node(id).quorum.voters.map(({ nodeId }) => nodeId)
