@@ -230,13 +230,16 @@ function areLeadersApart({ needs }: Probe, image: MetadataImage, all: readonly V
     const { topicId, partitions } = image.topics.get(topic)!
     return { topicId, ...partitions[partition]! }
   })
+  const leaders = partitions.map(({ leader }) => leader)
+  // If the link between the leaders is broken for good, a further fault that comes and goes need not keep either from committing.
+  const steady = victims.filter(({ outage }) => outage.flaps === undefined)
+  const faults = isLinkBroken(steady, leaders) ? steady : victims
   const commits = ({ topicId, partition, leader, isr }: (typeof partitions)[number]) => {
-    if (isr.filter(id => !isLinkBroken(victims, [leader, id])).length < MIN_IN_SYNC) return false
+    if (isr.filter(id => !isLinkBroken(faults, [leader, id])).length < MIN_IN_SYNC) return false
     const replica = nodes.find(({ id, serves }) => id === leader && serves)?.node?.broker.replicas.replicaOf(topicId, partition)
     return replica !== undefined && replica.highWatermark === replica.log.logEndOffset
   }
-  const leaders = partitions.map(({ leader }) => leader)
-  return isLinkBroken(victims, leaders) && partitions.every(commits)
+  return isLinkBroken(faults, leaders) && partitions.every(commits)
 }
 
 /**

@@ -83,6 +83,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [7760990, 'a controller that returns during an election, which a voter with an older log then loses'],
     [194748057, 'a leader whose links drop large packets, and which no transaction reaches'],
     [73908080, 'a healthy controller beside one broker that is down, and one whose link fails every second'],
+    [54927135, 'a leader that is cut off from a coordinator, and commits although it is mute for a moment every 7 s'],
   ])('liveness seed %d, with %s', async seed => {
     expect(reasonsOf(await simulate(seed, livenessPlanOf(seed)))).toEqual([])
   })
