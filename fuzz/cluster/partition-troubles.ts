@@ -45,6 +45,8 @@ export function strikePartition(scene: Scene, trouble: PartitionTrouble): void {
 
 /** @see Stage.leadsWith */
 export function leadsWith(nodes: readonly ClusterNode[], { topic, partition, leaderId, leaderEpoch }: Leadership, b: Buffer): boolean {
+  // A replaced leader learns of it from a heartbeat, before its own metadata say so. It then has no lease to wait for.
+  if (nodes.some(({ node }) => (node?.image.topics.get(topic)?.partitions[partition]?.leaderEpoch ?? -1) > leaderEpoch)) return false
   const replicas = nodes.find(({ id }) => id === leaderId)?.node?.broker.replicas.all() ?? []
   const replica = replicas.find(each => each.topic === topic && each.partition === partition)
   return replica?.leader?.leaderEpoch === leaderEpoch && findStored(replica.log, b) !== undefined

@@ -92,6 +92,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(59445803, clusterPlanOf(59445803)))).toEqual([])
   })
 
+  test('seed 46300241, in which a leader learns from a heartbeat that it is replaced, refuses its waiting batches at once', async () => {
+    expect(reasonsOf(await simulate(46300241, clusterPlanOf(46300241)))).toEqual([])
+  })
+
   test('seed 155007535, in which the only broker waits 10 s for its disk while it restarts, skips a short-lived topic', async () => {
     expect(reasonsOf(await simulate(155007535, clusterPlanOf(155007535)))).toEqual([])
   })
