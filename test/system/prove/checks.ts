@@ -235,7 +235,8 @@ export const CHECKS: readonly Check[] = [
   ...Object.entries(KAFKA_JOBS).map(
     ([name, jobs]): Check => ({
       name: `kafka-${name}`,
-      lane: 'computing',
+      // testComplexShareConsumer allows 45 s for 2,000 writes in a row. Beside other checks, Kafka itself takes longer.
+      lane: name === 'clients' ? 'alone' : 'computing',
       page: 'conformance',
       what: `Apache Kafka's own tests, part \`${name}\``,
       commands: [harness('kafka-tests', `--part ${name} --jobs ${jobs}`)],
