@@ -207,6 +207,7 @@ export const CHECKS: readonly Check[] = [
     commands: [harness('compat', '--nodes 1')],
     unit: 'checks',
     unused: ['learn', 'simulation'],
+    minutes: 75,
   },
   {
     name: 'compat-cluster',
