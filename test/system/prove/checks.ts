@@ -16,7 +16,7 @@ export interface Check {
   readonly unused: readonly string[]
   /** The check runs files of `npm test`, so it depends on them. */
   readonly runsTests?: true
-  /** Time limit. Missing: 45. */
+  /** Time limit. Missing: 45 for a check that runs alone, and 90 for the others, which share the CPU. */
   readonly minutes?: number
   /**
    * The checks of a lane run one after another, and the lanes run beside each other. Missing: the lane of other people's clients.
@@ -51,7 +51,7 @@ function simulator(name: string, seedCount: number, what: string): Check {
   }
 }
 
-export const CHECKS: readonly Check[] = [
+const LISTED: readonly Check[] = [
   simulator('raft', 2000, 'the metadata quorum: lost, duplicated and late messages, crashes, lost disks'),
   simulator('node', 200, 'one simulated node: power cuts, I/O errors, flipped bits'),
   simulator('cluster', 600, 'simulated clusters: the same, with network faults, moves and upgrades'),
@@ -207,7 +207,6 @@ export const CHECKS: readonly Check[] = [
     commands: [harness('compat', '--nodes 1')],
     unit: 'checks',
     unused: ['learn', 'simulation'],
-    minutes: 75,
   },
   {
     name: 'compat-cluster',
@@ -256,3 +255,5 @@ export const CHECKS: readonly Check[] = [
     }),
   ),
 ]
+
+export const CHECKS: readonly Check[] = LISTED.map(check => (check.lane === 'alone' ? check : { minutes: 90, ...check }))
