@@ -103,8 +103,9 @@ export class BrokenBroker {
     const requests = new FrameReader(MAX_FRAME_BYTES)
     const zeros = Buffer.alloc(MIB)
     let isFlooding = false
+    // One write for each turn. A closed socket accepts every write, and reports that it is closed only in a later turn.
     const flood = () => {
-      while (!isOver && isFlooding && client.write([zeros]));
+      if (!isOver && isFlooding && client.write([zeros])) this.#env.clock.turn(flood)
     }
     this.#sockets.add(client)
     client.handle({
