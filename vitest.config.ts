@@ -1,5 +1,4 @@
-import { appendFileSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
@@ -32,20 +31,11 @@ class HeapWalksFirst extends BaseSequencer {
   }
 }
 
-/** An uncaught error or a crashed worker fails the run, but no test. This adds it to the failures in the report of .ci/steps. */
-function listInReport(error: { message: string; stack?: string; cause?: unknown; VITEST_TEST_PATH?: string }): void {
-  const work = process.env['CI_WORK']
-  if (work === undefined) return
-  const text = `${error.VITEST_TEST_PATH ?? 'Vitest'} > outside any test: ${error.cause ?? ''} ${error.stack ?? error.message}`
-  appendFileSync(join(work, 'failed'), `${text.replace(/\s+/g, ' ').slice(0, 900)}\n`)
-}
-
 // `npm test` has the mode `sample`, which shortens long series (test/series.ts). SERIES=whole overrides that.
 export default defineConfig(({ mode }) => ({
   test: {
     env: { SERIES: process.env['SERIES'] ?? (mode === 'sample' ? 'sample' : 'whole') },
     ...(mode === 'sample' && { reporters: ['./test/short-reporter.ts'], silent: 'passed-only' }),
-    onUnhandledError: listInReport,
     maxWorkers: '100%',
     sequence: { sequencer: HeapWalksFirst },
     projects: [

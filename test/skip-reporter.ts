@@ -1,7 +1,7 @@
-// A reporter of Vitest for .ci/run. It adds each skipped and each failed test to the lists at the end of the run (.ci/steps).
+// A reporter of Vitest for .ci/run. It adds each skipped test and each failure to the lists at the end of the run (.ci/steps).
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node'
+import type { Reporter, SerializedError, TestCase, TestModule, Vitest } from 'vitest/node'
 
 /** These words in a name mark a test that no installation could make run, such as one for another release of Node. */
 const BY_NATURE = 'does not apply'
@@ -16,7 +16,7 @@ export default class SkipReporter implements Reporter {
     this.#isSample = config.env['SERIES'] === 'sample'
   }
 
-  onTestRunEnd(modules: readonly TestModule[]): void {
+  onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
     const lines = modules.flatMap(({ children, relativeModuleId }) =>
       [...children.allTests('skipped')]
         .filter(test => !hasAny(test, ACCEPTED))
@@ -25,10 +25,11 @@ export default class SkipReporter implements Reporter {
         .map(({ fullName }) => `${relativeModuleId} > ${fullName}\n`),
     )
     appendFileSync(join(process.env['CI_WORK']!, 'skipped'), lines.join(''))
-    const failed = modules.flatMap(({ children, relativeModuleId }) =>
-      [...children.allTests('failed')].map(test => `${relativeModuleId} > ${test.fullName}: ${firstErrorOf(test)}\n`),
-    )
-    appendFileSync(join(process.env['CI_WORK']!, 'failed'), failed.join(''))
+    const failed = [
+      ...modules.flatMap(module => failuresIn(module).map(failure => `${module.relativeModuleId} > ${failure}`)),
+      ...unhandled.map(error => `${error['VITEST_TEST_PATH'] ?? 'Vitest'} > outside any test: ${shortened(error)}`),
+    ]
+    appendFileSync(join(process.env['CI_WORK']!, 'failed'), failed.map(line => `${line}\n`).join(''))
   }
 }
 
@@ -36,6 +37,16 @@ function hasAny({ fullName }: TestCase, words: readonly string[]): boolean {
   return words.some(each => fullName.includes(each))
 }
 
-function firstErrorOf(test: TestCase): string {
-  return (test.result().errors?.[0]?.message ?? '').replace(/\s+/g, ' ').slice(0, 300)
+/** A file also fails if its import or one of its hooks fails, or if its worker crashes. No test fails then. */
+function failuresIn(module: TestModule): string[] {
+  const { children } = module
+  return [
+    ...[...children.allTests('failed')].map(test => `${test.fullName}: ${shortened(test.result().errors?.[0])}`),
+    ...[module, ...children.allSuites()].flatMap(suite => suite.errors().map(error => `outside any test: ${shortened(error)}`)),
+    ...(['queued', 'pending'].includes(module.state()) ? ['the file did not run to its end'] : []),
+  ]
+}
+
+function shortened(error: SerializedError | undefined): string {
+  return (error?.message ?? '').replace(/\s+/g, ' ').slice(0, 300)
 }
