@@ -1,7 +1,7 @@
 // The files on which the result of a check depends. These are all files of the project's code, except:
 // - the products that the check names as unused
 // - harnesses, examples and packages that its own harness neither imports nor names by path
-// - tests, unless the check runs them
+// - tests, and helpers that only tests import, unless the check runs tests
 // - prose, and the files that are written after the checks
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
@@ -19,6 +19,7 @@ const OPTIONAL = [...OPTIONAL_ROOTS, ...Object.values(HARNESSES).map(posix.dirna
 const IGNORED_NAME = /^\.|\.(md|log|tgz|egg-info)$|^(node_modules|dist|target|__pycache__)$/
 /** The table of checks is left out, because the commands of a check are part of its fingerprint. */
 const IGNORED_PATHS = ['test/system/prove/results.json', 'test/system/prove/checks.ts', `test/golden/releases/${VERSION}`]
+const CODE_FILE = /^(test|fuzz)\/.*\.ts$/
 const TEST_FILE = /^test\/.*\.(test|exam)\.ts$/
 
 /** The content of each file, by its path from the root. */
@@ -46,9 +47,10 @@ export function inputsOf(check: Check, source: Source): string[] {
   const used = usedBy(check, source)
   const usedOptional = new Set([...used].map(optionalAround))
   const unused = check.unused.flatMap(product => [`src/products/${product}`, `test/products/${product}`])
+  const unusedTests = check.runsTests ? new Set() : testsAndTheirHelpers(source)
   return [...source.keys()].filter(path => {
     if (used.has(path)) return true
-    if (unused.some(folder => isIn(path, folder)) || (TEST_FILE.test(path) && !check.runsTests)) return false
+    if (unused.some(folder => isIn(path, folder)) || unusedTests.has(path)) return false
     const optional = optionalAround(path)
     return optional === undefined || usedOptional.has(optional)
   })
@@ -56,9 +58,29 @@ export function inputsOf(check: Check, source: Source): string[] {
 
 /** The paths that the commands name, and those that these programs import or name in turn. The search stops at the product. */
 export function usedBy({ commands }: Check, source: Source): Set<string> {
-  const used = new Set(commands.flatMap(command => command.split(' ')).map(sourcePathOf))
+  return reachedFrom(commands.flatMap(command => command.split(' ')).map(sourcePathOf), source)
+}
+
+const testsBySource = new WeakMap<Source, ReadonlySet<string>>()
+
+/** The test files, and the code in `test` that they reach and that neither a harness nor the gate does. */
+function testsAndTheirHelpers(source: Source): ReadonlySet<string> {
+  if (!testsBySource.has(source)) {
+    const paths = [...source.keys()]
+    const tests = paths.filter(path => TEST_FILE.test(path))
+    const harnesses = paths.filter(path => /^test\/(system|harness)\//.test(path) || optionalAround(path) !== undefined)
+    // Planted bugs name the tests that must catch them. That does not make the helpers of those tests part of a harness.
+    const ofHarnesses = reachedFrom(harnesses, new Map([...source].filter(([path]) => !TEST_FILE.test(path))))
+    const helpers = [...reachedFrom(tests, source)].filter(path => CODE_FILE.test(path) && !ofHarnesses.has(path))
+    testsBySource.set(source, new Set([...tests, ...helpers]))
+  }
+  return testsBySource.get(source)!
+}
+
+function reachedFrom(paths: readonly string[], source: Source): Set<string> {
+  const used = new Set(paths)
   for (const path of used) {
-    if (!/^(test|fuzz)\/.*\.ts$/.test(path)) continue
+    if (!CODE_FILE.test(path)) continue
     for (const [, text] of (source.get(path)?.toString() ?? '').matchAll(/['`]([\w./-]+)(?=['`$])/g))
       used.add(sourcePathOf(/^\.\.?\//.test(text!) ? posix.join(path, '..', text!) : text!))
   }

@@ -71,6 +71,8 @@ describe('a result', () => {
   const isStaleAfterChangeOf = (path: string, more: Partial<Check> = {}) => {
     write(HARNESSES.attack, "import './kinds.ts'")
     write('test/system/attack/kinds.ts', "import '../../../fuzz/plan.ts'\nbuilt('test/system/compat/run.js')")
+    write('test/log/tail.test.ts', "import './lab.ts'\nimport './shared.ts'\nimport '../system/prove/run.ts'")
+    write(HARNESSES.scenario, "import '../../log/shared.ts'")
     const before = fingerprint(more)
     write(path, 'changed')
     return fingerprint(more) !== before
@@ -83,6 +85,8 @@ describe('a result', () => {
     'build/program.ts',
     'package-lock.json',
     'test/harness/process.ts',
+    'test/log/shared.ts',
+    'test/system/prove/run.ts',
     'test/system/prove/execution.ts',
     'test/system/attack/list.txt',
     'test/system/compat/agents/agent.py',
@@ -95,13 +99,14 @@ describe('a result', () => {
     'src/log/README.md',
     'examples/one-broker.ts',
     'test/log/log.test.ts',
+    'test/log/lab.ts',
     `test/golden/releases/${VERSION}/index.d.ts`,
     HARNESSES.differential,
     RESULTS_FILE,
   ])('stays current after a change of %s', path => expect(isStaleAfterChangeOf(path)).toBe(false))
 
-  test('depends on the tests if its check runs them', () => {
-    expect(isStaleAfterChangeOf('test/log/log.test.ts', { runsTests: true })).toBe(true)
+  test.each(['test/log/log.test.ts', 'test/log/lab.ts'])('depends on %s if its check runs tests', path => {
+    expect(isStaleAfterChangeOf(path, { runsTests: true })).toBe(true)
   })
 
   test('is stale after a change of its command', () => {
