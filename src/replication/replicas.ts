@@ -29,7 +29,7 @@ import { HighWatermarks } from './high-watermarks.ts'
 import { FollowerFetches, type FollowerResponse } from './leader/follower-fetches.ts'
 import { IsrProposals } from './leader/isr-proposals.ts'
 import { type BrokerState, nextLagLimitMs } from './leader/leader.ts'
-import { type SearchReason, searchReasonOf } from './leader/longest-log.ts'
+import { hasWonSearch, type SearchReason, searchReasonOf } from './leader/longest-log.ts'
 import { type Lifecycle, type LifecycleEvent, type LifecycleWork, newLifecycle, step } from './lifecycle.ts'
 import { type AppendBudget, type Following, LocalReplica, type ReplicaWorld, type TopicSettings } from './local-replica.ts'
 import type { FollowerPeer, FollowerSettings, ReplicationWorld } from './replication-world.ts'
@@ -468,6 +468,7 @@ export class Replicas {
     if (partition.leader === this.#options.nodeId)
       slot.searchReason ??= previous && searchReasonOf(previous, partition, this.#settingsOf(topic.name))
     else if (partition.leader !== -1) slot.searchReason = undefined
+    if (previous && hasWonSearch(this.#options.nodeId, previous, partition)) slot.replica?.comparison.wonSearch(partition.leaderEpoch + 1)
     this.#want(slot, partition)
   }
 

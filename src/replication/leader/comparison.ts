@@ -1,13 +1,14 @@
 // Keeps a new leader that may have lost records from serving clients until it has compared its log with other replicas.
 // - After a restart, it waits for a fetch from one other member of the ISR or ELR, a *witness* (witnesses.ts).
 // - If there is no such member and its log may have lost its end, it compares with all replicas (longest-log.ts).
+// - It does the same if its witnesses have left the ISR and ELR because they may have lost records themselves.
 // - After an unclean election, it compares with all running replicas.
 import type { Timer } from '../../env/env.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
 import type { LocalReplica, ReplicaWorld } from '../local-replica.ts'
 import type { LeaderReplica } from './leader.ts'
 import { LongestLogSearch, type SearchReason } from './longest-log.ts'
-import { COMPARISON_MS, type Witnesses, witnessesOf } from './witnesses.ts'
+import { COMPARISON_MS, hasLostWitnesses, type Witnesses, witnessesOf } from './witnesses.ts'
 
 /** Tracks whether one replica's log must still be compared with other replicas before it can be trusted as the leader's log. */
 export class LogComparison {
@@ -37,6 +38,8 @@ export class LogComparison {
   /** The followers that turned out to have a longer log than this leader, with the state of the leadership transfer to each. */
   readonly #successors = new Map<number, 'fenced' | 'requested' | 'refused'>()
   #search: LongestLogSearch | undefined
+  /** The leader epoch that this replica got because another leader's search found its log to be the best; -1 if there is none. */
+  #wonLeaderEpoch = -1
 
   constructor(replica: LocalReplica, world: ReplicaWorld, o: { readonly isDoubted?: boolean }) {
     this.#replica = replica
@@ -68,6 +71,10 @@ export class LogComparison {
     this.#isUnclean ||= reason === 'unclean'
   }
 
+  wonSearch(leaderEpoch: number): void {
+    this.#wonLeaderEpoch = leaderEpoch
+  }
+
   /** The replicas whose fetch can confirm, in the new leader epoch, that this log has lost no records; undefined if there is no need. */
   witnessesFor(state: PartitionImage): Witnesses | undefined {
     const { leader } = this.#replica
@@ -78,10 +85,20 @@ export class LogComparison {
 
   epochBegan(leader: LeaderReplica, state: PartitionImage): void {
     this.#successors.clear()
+    this.#isDoubted ||= this.#cannotBeConfirmed(leader, state)
     if (!this.#hadRole && leader.witnesses !== undefined)
       this.#waitForWitness = this.#world.clock.setTimer(COMPARISON_MS, () => this.endWaitForWitness())
     this.#hadRole = true
     if (this.#isDoubted || this.#isUnclean) this.#beginSearch(leader, state)
+  }
+
+  /** Call it before the leader applies a change of the ISR or ELR, which may end its wait for a witness. */
+  isrChanging(state: PartitionImage): void {
+    const { leader } = this.#replica
+    if (leader === undefined || this.#search !== undefined || !this.#cannotBeConfirmed(leader, state)) return
+    this.#isDoubted = true
+    this.#beginSearch(leader, state)
+    this.#replica.announceRole()
   }
 
   resigned(leader: LeaderReplica): void {
@@ -134,6 +151,12 @@ export class LogComparison {
       this.#successors.set(brokerId, 'refused')
       for (const watch of [...replica.followerWatches]) watch.roleChanged()
     })
+  }
+
+  /** True if this restarted leader still needs a witness, and none is left. An unclean election has its own search. */
+  #cannotBeConfirmed({ effectiveMinIsr }: LeaderReplica, state: PartitionImage): boolean {
+    if (this.#isUnclean || state.leaderEpoch === this.#wonLeaderEpoch) return false
+    return (!this.#hadRole || this.#waitForWitness !== undefined) && hasLostWitnesses(state, effectiveMinIsr)
   }
 
   #beginSearch(leader: LeaderReplica, { isr, elr, leaderEpoch }: PartitionImage): void {

@@ -33,6 +33,12 @@ export function searchReasonOf(
   return before.lastKnownElr.includes(leader) || partitionEpoch > before.partitionEpoch + 1 ? 'doubted' : 'unclean'
 }
 
+/** True if the broker has won a search, and will lead the next epoch. Only that handover adds a replica from outside the ISR to the ELR. */
+export function hasWonSearch(brokerId: number, before: PartitionImage, { elr, partitionEpoch }: PartitionImage): boolean {
+  const wasEligible = before.isr.includes(brokerId) || before.elr.includes(brokerId)
+  return !wasEligible && elr.includes(brokerId) && partitionEpoch === before.partitionEpoch + 1
+}
+
 /** A follower's log, as its fetch describes it. */
 export interface LogEnd {
   readonly logStartOffset: number

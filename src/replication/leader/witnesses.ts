@@ -40,6 +40,17 @@ export function witnessesOf(state: PartitionImage, wasDemoted: (brokerId: number
   return { brokerIds, awaitedUntilMs: now + COMPARISON_MS, standIns }
 }
 
+/**
+ * True if the leader is the only member of the ISR and ELR, though every committed record was on another replica too.
+ *
+ * Example: min.insync.replicas is 2, and brokers 1, 2 and 3 have committed offsets 0 to 9. They stop in that order, so only 2 and 3 stay
+ * eligible. Broker 2 returns with a torn write, and leaves the ELR. Broker 3 returns from a backup with 0 to 5, and is elected. It has no
+ * witness, so it must compare its log with all replicas to find offsets 6 to 9.
+ */
+export function hasLostWitnesses({ isr, elr }: PartitionImage, effectiveMinIsr: number): boolean {
+  return effectiveMinIsr > 1 && isr.length + elr.length === 1
+}
+
 /** True if none of the awaited ISR or ELR members is live, and a fallback replica (`standIns`) has fetched without diverging. */
 export function isConfirmedByStandIn(
   { brokerIds, standIns }: Witnesses,

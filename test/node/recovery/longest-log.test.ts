@@ -1,6 +1,7 @@
 // The last in-sync replica returns without the end of its log, which replicas outside the in-sync set still have.
 import { expect, test } from 'vitest'
 import { batchPositions } from '../../../fuzz/damage.ts'
+import { COMPARISON_MS } from '../../../src/replication/leader/witnesses.ts'
 import { testSeries } from '../../series.ts'
 import { hostOf } from '../cluster/test-cluster.ts'
 import { type Shop, TOPIC, withShop } from './old-copy.ts'
@@ -96,4 +97,51 @@ test('the last known leader takes writes if no other replica returns', () =>
     await start(shop, [DAMAGED])
     await shop.write()
     expect(await shop.missing()).toHaveLength(4)
+  }))
+
+/**
+ * With min.insync.replicas=2, broker COMPLETE stops first and so is not eligible. Of the two eligible replicas, BEHIND gets an old copy of
+ * its directory, and DAMAGED will report that its log may have lost its end.
+ */
+function afterTwoLosses(body: (shop: Shop) => Promise<void>) {
+  return withShop({ nodes: 6, layout: 'separate' }, async shop => {
+    await shop.pause(1500)
+    const copy = shop.copy(BEHIND)
+    for (let i = 0; i < 3; i++) await shop.write()
+    for (const id of [COMPLETE, BEHIND, DAMAGED]) {
+      await shop.pause(1500)
+      await shop.end(id, 'kill')
+    }
+    shop.restore(BEHIND, copy)
+    damage(shop, DAMAGED)
+    await body(shop)
+  })
+}
+
+testSeries([
+  [DAMAGED, BEHIND, COMPLETE],
+  [BEHIND, DAMAGED, COMPLETE],
+  [DAMAGED, COMPLETE, BEHIND],
+  [BEHIND, COMPLETE, DAMAGED],
+  [COMPLETE, DAMAGED, BEHIND],
+  [COMPLETE, BEHIND, DAMAGED],
+])('an old copy that is the only eligible replica loses no record, in the order %i, %i, %i', (...order) =>
+  afterTwoLosses(async shop => {
+    await start(shop, order)
+    expect(await shop.missing()).toEqual([])
+    await shop.write()
+    await shop.expectOneHistory()
+  }),
+)
+
+test('the winner of a search does not wait again for a replica that stays away', () =>
+  afterTwoLosses(async shop => {
+    await start(shop, [DAMAGED])
+    await shop.end(DAMAGED, 'kill')
+    await start(shop, [COMPLETE, BEHIND])
+    const { replicas } = shop.cluster.node(COMPLETE).broker
+    await shop.cluster.until('it serves', () => replicas.all().some(each => each.partition === 0 && each.isServing), COMPARISON_MS)
+    // The other partitions wait for this broker, whose replicas of them are intact and eligible.
+    await start(shop, [DAMAGED])
+    expect(await shop.missing()).toEqual([])
   }))
