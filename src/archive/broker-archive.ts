@@ -159,6 +159,7 @@ export class NodeArchive implements BrokerArchive, NodeView {
       store: this.store,
       problems: this.#problems,
       listedOf: replica => this.partitionOf(replica),
+      isConsistent: () => this.#newest.restorePoint?.manifest.isConsistent === true,
       foundOf: replica => watch?.coverOf(replica)?.unlisted ?? [],
       checkStore: () => participant.checkStore(),
       triedSegment: (replica, sizeBytes) => this.#triedSegment(replica, sizeBytes),

@@ -1,5 +1,10 @@
 // Copies the records of the partitions that this broker leads, as plan.ts decides, and remembers each copy until a manifest names it.
 // A round waits for its tail and its backlogs. Replacements run beside the rounds.
+//
+// A compacted copy replaces archived records only after a consistent manifest has all records that the log had when the copy was made.
+// Example: the archive has offsets 0 to 4, and key A at 2. A gets a new value at 9, so compaction removes 2. If a new copy of 0 to 7
+// entered a manifest without 9, a restore would have no value for A. An inconsistent manifest with 9 is not enough either: a restore
+// aborts the transactions since the last consistent one.
 import { type Env, within } from '../../env/env.ts'
 import type { ObjectStore } from '../../env/objects.ts'
 import { COUNTS, TIME } from '../../limits/budgets.ts'
@@ -38,6 +43,8 @@ export interface CopierOptions {
   readonly problems: Problems
   /** Returns the partition as the newest manifest has it. */
   readonly listedOf: (replica: LocalReplica) => ArchivedPartition | undefined
+  /** Returns true if the newest manifest is consistent. */
+  readonly isConsistent: () => boolean
   /** Returns the segments of a partition that were found by their names, and that no manifest has. */
   readonly foundOf: (replica: LocalReplica) => readonly Extent[]
   /** Rejects if the objects that were just stored are not in the writer's archive. */
@@ -64,6 +71,8 @@ interface Led {
   readonly leaderEpoch: number
   /** Stored, and not in the newest manifest. */
   copies: Extent[]
+  /** By name of a compacted copy: the end offset that a consistent manifest must reach before the copy may replace archived records. */
+  readonly awaitedEndOffsets: Map<string, number>
   /** The partition of a manifest, once it was found to agree with the log. It lets a round pass over an idle partition. */
   agreed: ArchivedPartition | undefined
   /** The base offset of the open segment at the last poll. */
@@ -112,9 +121,7 @@ export class Copier {
     for (const led of this.#led.values()) if (isAnother || !isStillLed(led) || removed.has(led.replica.topicId)) this.#forget(led)
     for (const led of this.#led.values()) {
       if (led.copies.length === 0) continue
-      const listed = new Set(this.#o.listedOf(led.replica)?.extents.map(({ name }) => name))
-      led.copies = led.copies.filter(({ name }) => !listed.has(name) && this.#isAccepted(stampOf(name)!))
-      led.copies = this.#changeOf(led).extents.filter(extent => led.copies.some(({ name }) => name === extent.name))
+      this.#reviewCopies(led)
       pending.push(...led.copies.map(({ name }) => stampOf(name)!))
     }
     return pending.filter(each => this.#isAccepted(each)).reduce((least, { sequence }) => Math.min(least, sequence), stamp.sequence)
@@ -164,6 +171,19 @@ export class Copier {
     this.#backlogsEnded?.()
   }
 
+  /** Drops the copies that no later manifest needs, and ends the waits of compacted copies that the newest manifest satisfies. */
+  #reviewCopies(led: Led): void {
+    const listed = this.#o.listedOf(led.replica)
+    const consistentEndOffset = listed !== undefined && this.#o.isConsistent() ? listed.endOffset : -1
+    for (const [name, endOffset] of led.awaitedEndOffsets) if (endOffset <= consistentEndOffset) led.awaitedEndOffsets.delete(name)
+    const listedNames = new Set(listed?.extents.map(({ name }) => name))
+    led.copies = led.copies.filter(({ name }) => !listedNames.has(name) && this.#isAccepted(stampOf(name)!))
+    const needed = new Set(
+      [this.#changeOf(led), this.#changeWith(led, led.copies)].flatMap(({ extents }) => extents.map(({ name }) => name)),
+    )
+    led.copies = led.copies.filter(({ name }) => needed.has(name))
+  }
+
   #mayCopy({ replica, leaderEpoch }: PartitionEnd): boolean {
     const listedEpoch = this.#o.listedOf(replica)?.epochs.at(-1)?.epoch ?? -1
     return leadsForCertain(replica) && replica.leaderEpoch === leaderEpoch && listedEpoch <= leaderEpoch
@@ -173,7 +193,15 @@ export class Copier {
     const known = this.#led.get(replica)
     if (known?.leaderEpoch === leaderEpoch) return known
     if (known !== undefined) this.#forget(known)
-    const led: Led = { replica, leaderEpoch, copies: [], agreed: undefined, openBaseOffset: -1, copiedAnewTo: undefined }
+    const led: Led = {
+      replica,
+      leaderEpoch,
+      copies: [],
+      awaitedEndOffsets: new Map(),
+      agreed: undefined,
+      openBaseOffset: -1,
+      copiedAnewTo: undefined,
+    }
     this.#led.set(replica, led)
     return led
   }
@@ -190,13 +218,25 @@ export class Copier {
     return isSame && copies.length === 0 && agreed === this.#o.listedOf(replica) && this.#o.foundOf(replica).length === 0
   }
 
-  #changeOf(led: Led, maxEndOffset?: number): ArchivedPartition {
-    return changeOf(this.#o.listedOf(led.replica), logOf(led), [...this.#o.foundOf(led.replica), ...led.copies], maxEndOffset)
+  /** The copies that may enter the next manifest. A compacted copy that only adds records need not wait. */
+  #readyCopiesOf(led: Led): readonly Extent[] {
+    if (led.awaitedEndOffsets.size === 0) return led.copies
+    const { endOffset } = this.#changeWith(led, [])
+    return led.copies.filter(({ name, baseOffset }) => baseOffset >= endOffset || !led.awaitedEndOffsets.has(name))
   }
 
-  /** The partition as it will be when a manifest names all copies. */
-  #archivedOf(led: Led): ArchivedPartition {
-    return withChange(this.#o.listedOf(led.replica), this.#changeOf(led))
+  /** The change for the next manifest. */
+  #changeOf(led: Led, maxEndOffset?: number): ArchivedPartition {
+    return this.#changeWith(led, this.#readyCopiesOf(led), maxEndOffset)
+  }
+
+  #changeWith(led: Led, copies: readonly Extent[], maxEndOffset?: number): ArchivedPartition {
+    return changeOf(this.#o.listedOf(led.replica), logOf(led), [...this.#o.foundOf(led.replica), ...copies], maxEndOffset)
+  }
+
+  /** The partition as it will be when a manifest names these copies. */
+  #archivedOf(led: Led, copies: readonly Extent[] = led.copies): ArchivedPartition {
+    return withChange(this.#o.listedOf(led.replica), this.#changeWith(led, copies))
   }
 
   #resultOf(cut: readonly (PartitionEnd & { readonly led: Led })[]): Copied {
@@ -241,8 +281,10 @@ export class Copier {
     for (const [led, endOffset] of [...this.#backlogs]) {
       const uploads = this.#uploadsOf(led)
       if (uploads.some(({ purpose }) => purpose === 'backlog') || this.#isFull('backlog')) continue
-      const mayCopySegment = uploads.length === 0
-      const copy = isStillLed(led) ? nextOfBacklog(this.#archivedOf(led), logOf(led), { endOffset, mayCopySegment }) : undefined
+      // A waiting copy needs the backlog in the archive first. Segments would queue behind that copy, so the backlog goes in parts.
+      const ready = this.#readyCopiesOf(led)
+      const mayCopySegment = uploads.length === 0 && ready.length === led.copies.length
+      const copy = isStillLed(led) ? nextOfBacklog(this.#archivedOf(led, ready), logOf(led), { endOffset, mayCopySegment }) : undefined
       if (copy === undefined) this.#backlogs.delete(led)
       else void this.#upload({ led, copy, purpose: 'backlog', stamp: this.#round.stamp })
     }
@@ -303,8 +345,11 @@ export class Copier {
     const range = { replica, leaderEpoch, baseOffset: copy.baseOffset, endOffset: copy.endOffset }
     const destination = this.#destination(segmentName(replica, copy.baseOffset, { ...stamp, nonce: randomId(this.#env.random) }))
     const before = segmentsOf(this.#archivedOf(led)).find(({ endOffset }) => endOffset === copy.baseOffset)
-    const extent = await (copy.kind === 'part' ? uploadPart(destination, range) : uploadSegment(destination, range, before))
+    const { extent, isCompacted } = await (copy.kind === 'part'
+      ? uploadPart(destination, range)
+      : uploadSegment(destination, range, before))
     await this.#o.checkStore()
+    if (isCompacted) led.awaitedEndOffsets.set(extent.name, replica.log.logEndOffset)
     return extent
   }
 

@@ -1,6 +1,7 @@
 // Copies batches from the logs of this broker into objects. They pass through memory 1 MiB at a time.
 import type { ObjectStore } from '../../env/objects.ts'
 import { releaseAll } from '../../limits/read-memory.ts'
+import { recordCount } from '../../protocol/batch.ts'
 import { KafkaError, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { BatchSummary, type BatchVisitor, visitBatches } from '../format/batches.ts'
@@ -24,22 +25,31 @@ export interface Destination {
   readonly copiedAtMs: number
 }
 
+export interface Uploaded {
+  readonly extent: Extent
+  /** Some of its offsets have no record, because compaction has removed them on this broker or on an earlier leader. */
+  readonly isCompacted: boolean
+}
+
 /** @throws KafkaError if the log cannot be read, or has another leader. EnvError of the store */
-export async function uploadPart({ store, name, copiedAtMs }: Destination, range: LogRange, describer?: Describer): Promise<Extent> {
+export async function uploadPart({ store, name, copiedAtMs }: Destination, range: LogRange, describer?: Describer): Promise<Uploaded> {
   const summary = new BatchSummary()
-  await store.put(name, batchesOf(range, describer === undefined ? [summary] : [summary, describer]))
+  let count = 0
+  const counter: BatchVisitor = { add: (b, p) => void (count += recordCount(b, p)) }
+  await store.put(name, batchesOf(range, describer === undefined ? [summary, counter] : [summary, counter, describer]))
   const { baseOffset, endOffset } = range
-  return { kind: 'part', name, position: 0, ...summary.facts, baseOffset, endOffset, copiedAtMs }
+  const extent: Extent = { kind: 'part', name, position: 0, ...summary.facts, baseOffset, endOffset, copiedAtMs }
+  return { extent, isCompacted: count < endOffset - baseOffset }
 }
 
 /** @param before  the archived segment that ends where this one begins @throws as `uploadPart` */
-export async function uploadSegment(destination: Destination, range: LogRange, before: Extent | undefined): Promise<Extent> {
+export async function uploadSegment(destination: Destination, range: LogRange, before: Extent | undefined): Promise<Uploaded> {
   const { store, name } = destination
   const describer = new Describer(await openAfter(store, before))
   const { entries: epochs } = range.replica.log.epochs
-  const extent = await uploadPart(destination, range, describer)
+  const { extent, isCompacted } = await uploadPart(destination, range, describer)
   await store.put(descriptionName(name), encodeDescription(withFacts(describer.finish(range.endOffset), { ...extent, epochs })))
-  return { ...extent, kind: 'segment' }
+  return { extent: { ...extent, kind: 'segment' }, isCompacted }
 }
 
 /**

@@ -72,6 +72,25 @@ test('a backlog that is too large for a tail is copied once, as segments and a p
   )
 })
 
+test('a large backlog is copied while its first segment is compacted, and so may not yet replace the archived records', async () => {
+  await withArchive(
+    async archived => {
+      const { cluster, server } = archived
+      await archived.createTopic('t', { configs: { 'cleanup.policy': 'compact', 'segment.bytes': '15000000' } })
+      await archived.produce('t', ['old'])
+      await archived.whole()
+      server.faults = { ...HEALTHY_STORE, refusalChance: 1 }
+      await archived.produce('t', Array(60).fill('x'.repeat(1_000_000)))
+      await cluster.until('it is compacted', () => cluster.node(1).broker.replicas.all()[0]!.log.compaction.replacedCount > 0)
+      server.faults = HEALTHY_STORE
+      await archived.whole()
+      const replaced = await archived.until('it has segments', each => segmentsOf(archived.partitionOf(each, 't')).length === 4)
+      expect((await archived.valuesOf(archived.partitionOf(replaced, 't'))).map(({ length }) => length)).toEqual(Array(60).fill(1_000_000))
+    },
+    { ...ONE_NODE, properties: { 'log.cleaner.backoff.ms': '1000' } },
+  )
+})
+
 test('an idle cluster writes nothing for minutes, and its status says that nothing is missing', async () => {
   await withArchive(async archived => {
     await archived.createTopic('t')
