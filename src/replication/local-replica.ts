@@ -313,7 +313,7 @@ export class LocalReplica implements FetchSource {
 
   /** A change of the ISR under the same leader epoch. */
   isrCommitted(state: PartitionImage, replicas: readonly BrokerState[], minInsyncReplicas: number): void {
-    this.comparison.isrChanging(state)
+    this.comparison.isrChanging(state, effectiveMinIsr(state, minInsyncReplicas))
     this.#step({ type: 'isrCommitted', isr: state.isr, elr: state.elr, partitionEpoch: state.partitionEpoch, replicas })
     this.#step({ type: 'minIsrChanged', effectiveMinIsr: effectiveMinIsr(state, minInsyncReplicas) })
     for (const watch of [...this.followerWatches]) watch.replicasChanged()

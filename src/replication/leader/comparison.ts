@@ -1,7 +1,7 @@
 // Keeps a new leader that may have lost records from serving clients until it has compared its log with other replicas.
 // - After a restart, it waits for a fetch from one other member of the ISR or ELR, a *witness* (witnesses.ts).
 // - If there is no such member and its log may have lost its end, it compares with all replicas (longest-log.ts).
-// - It does the same if its witnesses have left the ISR and ELR because they may have lost records themselves.
+// - It does the same if min.insync.replicas is above 1, and no witness is left in the ISR or ELR.
 // - After an unclean election, it compares with all running replicas.
 import type { Timer } from '../../env/env.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
@@ -85,7 +85,7 @@ export class LogComparison {
 
   epochBegan(leader: LeaderReplica, state: PartitionImage): void {
     this.#successors.clear()
-    this.#isDoubted ||= this.#cannotBeConfirmed(leader, state)
+    this.#isDoubted ||= this.#cannotBeConfirmed(state, leader.effectiveMinIsr)
     if (!this.#hadRole && leader.witnesses !== undefined)
       this.#waitForWitness = this.#world.clock.setTimer(COMPARISON_MS, () => this.endWaitForWitness())
     this.#hadRole = true
@@ -93,9 +93,9 @@ export class LogComparison {
   }
 
   /** Call it before the leader applies a change of the ISR or ELR, which may end its wait for a witness. */
-  isrChanging(state: PartitionImage): void {
+  isrChanging(state: PartitionImage, effectiveMinIsr: number): void {
     const { leader } = this.#replica
-    if (leader === undefined || this.#search !== undefined || !this.#cannotBeConfirmed(leader, state)) return
+    if (leader === undefined || this.#search !== undefined || !this.#cannotBeConfirmed(state, effectiveMinIsr)) return
     this.#isDoubted = true
     this.#beginSearch(leader, state)
     this.#replica.announceRole()
@@ -153,8 +153,8 @@ export class LogComparison {
     })
   }
 
-  /** True if this restarted leader still needs a witness, and none is left. An unclean election has its own search. */
-  #cannotBeConfirmed({ effectiveMinIsr }: LeaderReplica, state: PartitionImage): boolean {
+  /** True if this restarted leader has not served yet, and has no witness left. An unclean election has its own search. */
+  #cannotBeConfirmed(state: PartitionImage, effectiveMinIsr: number): boolean {
     if (this.#isUnclean || state.leaderEpoch === this.#wonLeaderEpoch) return false
     return (!this.#hadRole || this.#waitForWitness !== undefined) && hasLostWitnesses(state, effectiveMinIsr)
   }

@@ -41,7 +41,7 @@ export function witnessesOf(state: PartitionImage, wasDemoted: (brokerId: number
 }
 
 /**
- * True if the leader is the only member of the ISR and ELR, though every committed record was on another replica too.
+ * True if the leader is the only member of the ISR and ELR, though min.insync.replicas asks for more.
  *
  * Example: min.insync.replicas is 2, and brokers 1, 2 and 3 have committed offsets 0 to 9. They stop in that order, so only 2 and 3 stay
  * eligible. Broker 2 returns with a torn write, and leaves the ELR. Broker 3 returns from a backup with 0 to 5, and is elected. It has no
