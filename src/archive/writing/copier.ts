@@ -1,14 +1,15 @@
 // Copies the records of the partitions that this broker leads, as plan.ts decides, and remembers each copy until a manifest names it.
 // A round waits for its tail and its backlogs. Replacements run beside the rounds.
 //
-// A compacted copy replaces archived records only after a consistent manifest has all records that the log had when the copy was made.
+// A compacted copy replaces archived records only after a consistent manifest has all records that were committed when it was made.
 // Example: the archive has offsets 0 to 4, and key A at 2. A gets a new value at 9, so compaction removes 2. If a new copy of 0 to 7
 // entered a manifest without 9, a restore would have no value for A. An inconsistent manifest with 9 is not enough either: a restore
-// aborts the transactions since the last consistent one.
+// aborts the transactions since the last consistent one. Only a repair accepts that, because the records that it replaces are damaged.
 import { type Env, within } from '../../env/env.ts'
 import type { ObjectStore } from '../../env/objects.ts'
 import { COUNTS, TIME } from '../../limits/budgets.ts'
 import { KafkaError, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } from '../../protocol/errors.ts'
+import { knowsLatest } from '../../replication/leader/leader.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { type ArchivedPartition, type Extent, segmentsOf, withChange } from '../format/catalogue.ts'
@@ -174,8 +175,10 @@ export class Copier {
   /** Drops the copies that no later manifest needs, and ends the waits of compacted copies that the newest manifest satisfies. */
   #reviewCopies(led: Led): void {
     const listed = this.#o.listedOf(led.replica)
-    const consistentEndOffset = listed !== undefined && this.#o.isConsistent() ? listed.endOffset : -1
-    for (const [name, endOffset] of led.awaitedEndOffsets) if (endOffset <= consistentEndOffset) led.awaitedEndOffsets.delete(name)
+    const damaged = listed?.extents.filter(({ name }) => this.#round.damaged.has(name)) ?? []
+    const repairs = new Set(led.copies.filter(copy => damaged.some(extent => isWithin(copy, extent))).map(({ name }) => name))
+    for (const [name, endOffset] of led.awaitedEndOffsets)
+      if (endOffset <= (listed?.endOffset ?? -1) && (this.#o.isConsistent() || repairs.has(name))) led.awaitedEndOffsets.delete(name)
     const listedNames = new Set(listed?.extents.map(({ name }) => name))
     led.copies = led.copies.filter(({ name }) => !listedNames.has(name) && this.#isAccepted(stampOf(name)!))
     const needed = new Set(
@@ -281,7 +284,7 @@ export class Copier {
     for (const [led, endOffset] of [...this.#backlogs]) {
       const uploads = this.#uploadsOf(led)
       if (uploads.some(({ purpose }) => purpose === 'backlog') || this.#isFull('backlog')) continue
-      // A waiting copy needs the backlog in the archive first. Segments would queue behind that copy, so the backlog goes in parts.
+      // A compacted copy waits until the backlog is archived. Later segments cannot enter a manifest before it, so copy parts instead.
       const ready = this.#readyCopiesOf(led)
       const mayCopySegment = uploads.length === 0 && ready.length === led.copies.length
       const copy = isStillLed(led) ? nextOfBacklog(this.#archivedOf(led, ready), logOf(led), { endOffset, mayCopySegment }) : undefined
@@ -349,7 +352,7 @@ export class Copier {
       ? uploadPart(destination, range)
       : uploadSegment(destination, range, before))
     await this.#o.checkStore()
-    if (isCompacted) led.awaitedEndOffsets.set(extent.name, replica.log.logEndOffset)
+    if (isCompacted) led.awaitedEndOffsets.set(extent.name, committedBoundOf(replica))
     return extent
   }
 
@@ -379,6 +382,15 @@ export class Copier {
 
 function isStillLed({ replica, leaderEpoch }: Led): boolean {
   return replica.leader?.leaderEpoch === leaderEpoch
+}
+
+/** No committed record lies at or above this offset. The high watermark of a new leader may still be lower than its predecessor's. */
+function committedBoundOf({ leader, highWatermark, log }: LocalReplica): number {
+  return leader !== undefined && knowsLatest(leader) ? highWatermark : log.logEndOffset
+}
+
+function isWithin(inner: Extent, outer: Extent): boolean {
+  return outer.baseOffset <= inner.baseOffset && inner.endOffset <= outer.endOffset
 }
 
 function logOf({ replica: { topicId, partition, log } }: Led): LedLog {

@@ -14,7 +14,7 @@ const LARGE_BYTES = 32 * MIB
 const MAX_TAIL_BYTES = 256 * MIB
 /** A tail holds records of other partitions, which should not outlive their retention for long. */
 const MAX_TAIL_AGE_MS = HOUR_MS
-/** Records that compaction has removed leave the catalogue after this time at the latest. */
+/** Records that compaction has removed leave the catalogue after this time at the latest, if manifests are consistent. */
 const MAX_UNCOMPACTED_MS = 7 * 24 * HOUR_MS
 
 export interface LedLog extends PartitionId {

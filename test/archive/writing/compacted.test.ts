@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { segmentsOf, sizeOf } from '../../../src/archive/format/catalogue.ts'
 import { HEALTHY_STORE } from '../../../src/env/virtual/objects.ts'
-import { numbers, ONE_NODE, withArchive } from '../archived-cluster.ts'
+import { numbers, ONE_NODE, SMALL_SEGMENTS, withArchive } from '../archived-cluster.ts'
 
 const COMPACTED = { 'cleanup.policy': 'compact', 'internal.segment.bytes': '200000', 'min.cleanable.dirty.ratio': '0.01' }
 const properties = { 'log.cleaner.backoff.ms': '1000' }
@@ -50,6 +50,45 @@ test('a key keeps its value while a restore would abort the transaction with the
 
       await cluster.start(leader)
       await archived.until('it has shrunk', each => sizeOf(archived.partitionOf(each, 't').extents) < 1_000_000)
+    },
+    { properties },
+  ))
+
+test('a damaged segment is repaired from the compacted log while another partition has no leader', () =>
+  withArchive(
+    async archived => {
+      const { cluster } = archived
+      await archived.createTopic('t', { configs: { ...COMPACTED, ...SMALL_SEGMENTS, 'min.compaction.lag.ms': '10000' } })
+      await archived.createTopic('offline', { replicationFactor: 1 })
+      await archived.produce('t', numbers(60), i => (i === 0 ? 'first' : 'key'))
+      await archived.sleep(20_000)
+      const { name } = archived.partitionOf(await archived.whole(), 't').extents[0]!
+      await cluster.stop(cluster.partition('offline')!.leader)
+      archived.flip(name)
+      const repaired = await archived.until('it is repaired', each => archived.partitionOf(each, 't').extents[0]!.name !== name)
+      const values = await archived.valuesOf(archived.partitionOf(repaired, 't'))
+      expect([repaired.manifest.isConsistent, values[0], values.at(-1)]).toEqual([false, '0', '59'])
+    },
+    { properties },
+  ))
+
+test('compacted segments do not wait for a record above a stuck high watermark', () =>
+  withArchive(
+    async archived => {
+      const { cluster, server } = archived
+      await archived.createTopic('t', { configs: { ...COMPACTED, ...SMALL_SEGMENTS, 'min.insync.replicas': '3' } })
+      await archived.produce('t', ['old'], () => 'key')
+      await archived.whole()
+      server.faults = { ...HEALTHY_STORE, refusalChance: 1 }
+      await archived.produce('t', numbers(60), () => 'key')
+      await archived.sleep(5000)
+      await cluster.stop((cluster.partition('t')!.leader % 3) + 1)
+      const producer = cluster.kafka.producer({ acks: 1, idempotent: false })
+      await producer.send({ topic: 't', key: 'key', value: 'not committed' })
+      await producer.close()
+      server.faults = HEALTHY_STORE
+      const replaced = await archived.until('it has segments', each => segmentsOf(archived.partitionOf(each, 't')).length > 0)
+      expect((await archived.valuesOf(archived.partitionOf(replaced, 't'))).at(-1)).toBe('59')
     },
     { properties },
   ))
