@@ -2,6 +2,7 @@
 import { EnvError, type KvStore } from '../../src/env/env.ts'
 import type { FolderCopy } from '../../src/env/virtual/storage.ts'
 import type { SimWorld } from '../../src/env/virtual/world.ts'
+import { brokerResource } from '../../src/metadata/image/image.ts'
 import { COPY_FILE } from '../../src/node/directory/meta/copy-file.ts'
 import { recoverQuorum } from '../../src/node/recovery/recover.ts'
 import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
@@ -20,6 +21,7 @@ export async function bringBackOneDirectory(operator: Operator): Promise<void> {
   await operator.linger()
   await operator.until('the cluster becomes whole', () => operator.place.cluster.whatIsMissing())
   if (operator.random.chance(0.4)) return replaceDirectory(operator, node, copy)
+  await requireTwoInSync(operator)
   // Other clients write all the time, and tolerate no loss. So all voters must have seen a change since the copy.
   await operator.withClient(kafka => operator.receipts.touch(kafka))
   await operator.pause(SPREAD_MS)
@@ -78,6 +80,17 @@ async function copyDirectory(operator: Operator, node: ClusterNode): Promise<Fol
   const copy = node.copyDisk()
   await operator.start([node])
   return copy
+}
+
+/**
+ * A cluster that was restored from two nodes keeps min.insync.replicas=1. The last replica to stop would then be the only one that is known
+ * to have all records, and its old copy would leave the partition offline.
+ */
+async function requireTwoInSync(operator: Operator): Promise<void> {
+  const name = 'min.insync.replicas'
+  if (operator.nodes[0]!.node!.image.configs.get(brokerResource())?.get(name) !== '1') return
+  const operations = [{ operation: 'set' as const, name, value: '2' }]
+  await operator.withClient(kafka => kafka.admin().incrementalAlterConfigs([{ type: 'broker', name: '', operations }]))
 }
 
 /** The nodes stop in one order and start in another. */
