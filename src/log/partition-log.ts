@@ -369,6 +369,11 @@ export class PartitionLog {
       this.tiers.forgetRemote()
     }
     log.hasLostStart = false
+    // The folder is lost, so the next append must make a new one durable, as for a new log.
+    if (log.isCreated && !log.directory.exists) {
+      await log.directory.durable.setMark('created', false)
+      log.isCreated = false
+    }
     await log.directory.durable.clearDamage()
   }
 

@@ -12,7 +12,7 @@ import type { Edition } from '../segments/edition.ts'
 
 /**
  * The flags that are stored for a log:
- * - created: the log has had a segment file, so a missing folder means data loss and not a new log.
+ * - created: the log has had a segment file, so a missing folder means data loss and not a new log. Accepting that loss clears it.
  * - loose: a crash may have lost acknowledged records. Unflushed records were acknowledged, or recovery suspects a loss at the end.
  * - damaged: records were lost or set aside. The log is not served until `PartitionLog.acceptDamage` clears the flag.
  * - gaps: compaction may have left offset gaps, so a gap is not damage.

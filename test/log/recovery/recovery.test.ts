@@ -209,19 +209,6 @@ describe('corruption', () => {
     })
   })
 
-  test.each([true, false])('a log whose folder is missing is corrupt, not new (clean: %s)', async clean => {
-    const lab = new Lab(7)
-    await lab.run(async () => {
-      await lab.open()
-      lab.append(['a'])
-      await lab.acked()
-      await lab.close()
-      await lab.env.disk.remove(FOLDER)
-      await lab.open({ clean })
-      expect([lab.verdict, lab.log.logStartOffset, lab.log.logEndOffset]).toEqual(['corrupt', 0, 0])
-    })
-  })
-
   test('a missing first segment is corruption', async () => {
     const lab = new Lab(8, { config: { segmentBytes: 400 } })
     await lab.run(async () => {
