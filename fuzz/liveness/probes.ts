@@ -44,6 +44,7 @@ export class Probes {
   readonly #open: (clientId: string) => Kafka
   readonly #running: Promise<void>[] = []
   readonly #value: string
+  readonly #requestTimeoutMs: number
   #isStopped = false
 
   constructor(
@@ -52,6 +53,7 @@ export class Probes {
   ) {
     this.#env = env
     this.#value = 'a'.repeat(valueBytes)
+    this.#requestTimeoutMs = o.requestTimeoutMs
     this.#open = clientId => new Kafka(env, { ...o, clientId, connectTimeoutMs: 1000 })
   }
 
@@ -97,11 +99,17 @@ export class Probes {
     const place = { topic: TRANSACTED.name, partition }
     const needs = [place, { topic: '__transaction_state', partition: partitionOfKey(transactionalId, COORDINATED.length) }]
     const producer = kafka.producer({ transactionalId, transactionTimeoutMs: PATIENCE_MS })
-    const admin = kafka.admin()
+    let admin = kafka.admin()
     const stableOffset = async () =>
       (await admin.listOffsets([{ ...place, spec: 'latest' }], { isolationLevel: 'read_committed' }))[0]!.offset
     await this.#repeat({ kind: 'transactions', name: `a transaction of ${transactionalId}`, needs }, async () => {
+      const beganMs = this.#env.clock.now()
       const { offset } = await producer.transaction(transaction => transaction.send({ ...place, value: this.#value }))
+      // The admin client was idle during a failover. It would wait for the old leader, and see the marker a request timeout too late.
+      if (this.#env.clock.now() - beganMs > this.#requestTimeoutMs) {
+        await admin.close()
+        admin = kafka.admin()
+      }
       while ((await stableOffset()) <= offset) await sleep(this.#env.clock, POLL_MS)
     })
     await kafka.close()
