@@ -74,6 +74,25 @@ test('a consumer of one partition throws after 3 s if none of several brokers ca
   })
 })
 
+test('a consumer waits for a bootstrap server that is down and still listed, as in a cluster without a controller', async () => {
+  const world = new SimWorld(1)
+  const cluster = new FakeCluster(world, 2)
+  await world.run(async () => {
+    cluster.advertisedHosts.set(2, 'down')
+    world.env('down')
+    await cluster.startAll()
+    cluster.createTopic('t', 2)
+    const pollWith = async (bootstrapServers: string) => {
+      const kafka = new Kafka(world.env('client'), { bootstrapServers })
+      const consumer = kafka.consumer()
+      consumer.assign([0, 1].map(partition => ({ topic: 't', partition, position: 'earliest' })))
+      return consumer.poll({ maxWaitMs: 120_000 }).finally(() => kafka.close())
+    }
+    expect(await pollWith('broker1:9092,down:9092')).toEqual([])
+    await expect(pollWith('broker1:9092')).rejects.toThrow(/advertises down:9092.*check that this broker is running/)
+  })
+})
+
 test('a member of a group reports it too', () =>
   withNode(
     async ({ world }) => {

@@ -240,7 +240,7 @@ export class Cluster {
       // The broker may be gone, and newer metadata shows that.
       this.stale()
       const addresses = [...this.metadata.brokers.values()]
-      const listing = { answeredBy: this.#answeredBy, answeredAtMs: this.#answeredAtMs, addresses }
+      const listing = { answeredBy: this.#answeredBy, answeredAtMs: this.#answeredAtMs, addresses, bootstrap: this.options.bootstrap }
       const { reachability } = this.options
       if (!this.#closed) for (const other of reachability.untried(addresses)) this.#connections.connect(other, 'main').catch(() => {})
       const why = reachability.whyUnusable(address, listing, this.env.clock.now())

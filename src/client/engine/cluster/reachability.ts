@@ -4,6 +4,7 @@
 // So an address that is listed but was never reached is wrong for this machine;
 // a broker that died was either reached before or is no longer listed.
 // Host names in a new cluster may take a moment to resolve, and a dead broker may stay listed until its session ends.
+// Without a controller it stays listed for good. So a bootstrap server that does not respond counts as down while other addresses work.
 import { EnvError } from '../../../env/env.ts'
 import { KafkaError } from '../../../protocol/errors.ts'
 import { type Address, formatAddress } from '../../../util/address.ts'
@@ -19,6 +20,8 @@ export interface Listing {
   readonly answeredBy: Address | undefined
   readonly answeredAtMs: number
   readonly addresses: readonly Address[]
+  /** The addresses that the user gave. */
+  readonly bootstrap?: readonly Address[]
 }
 
 interface Failing {
@@ -72,7 +75,7 @@ export class Reachability {
    * Decides whether it is pointless to go on trying an address that the brokers advertise.
    * @returns the reason for the error message; undefined if the address may work later
    */
-  whyUnusable(address: Address, { answeredBy, answeredAtMs, addresses }: Listing, nowMs: number): string | undefined {
+  whyUnusable(address: Address, { answeredBy, answeredAtMs, addresses, bootstrap = [] }: Listing, nowMs: number): string | undefined {
     const name = formatAddress(address)
     const failing = this.#failing.get(name)
     if (failing === undefined || answeredBy === undefined || answeredAtMs < failing.sinceMs) return undefined
@@ -80,12 +83,15 @@ export class Reachability {
     if (!names.includes(name)) return undefined
     const noneWorks = names.every(other => this.#failing.has(other))
     const isUnknown = UNKNOWN_NAME.has(codeNameOf(failing.error))
+    const mayBeDown = !noneWorks && !isUnknown
+    if (mayBeDown && bootstrap.map(formatAddress).includes(name)) return undefined
     const graceMs = noneWorks ? NONE_WORKS_MS : isUnknown ? UNKNOWN_NAME_MS : NO_ANSWER_MS
     if (nowMs - failing.sinceMs < graceMs) return undefined
     const unusable = noneWorks ? [name, ...names.filter(other => other !== name)] : [name]
     const reasons = unusable.slice(0, MOST_NAMED).map(each => `${each}, which ${inability(this.#failing.get(each)!.error)}`)
     if (unusable.length > MOST_NAMED) reasons.push(`${unusable.length - MOST_NAMED} more that do not work either`)
-    return `${formatAddress(answeredBy)} responds, but advertises ${reasons.join('; ')}: see advertised.listeners`
+    const advice = `see advertised.listeners${mayBeDown ? ', and check that this broker is running' : ''}`
+    return `${formatAddress(answeredBy)} responds, but advertises ${reasons.join('; ')}: ${advice}`
   }
 
   /**

@@ -31,7 +31,8 @@ describe('an address that brokers advertise and that was never reached', () => {
     ['ECONNRESET', 20, 'which does not work from this machine (it failed)'],
   ])('with %s is given up after %i s if other addresses may work', (code, seconds, words) => {
     expect(judge(one, code, [0, seconds - 1])).toBe(undefined)
-    expect(judge(one, code, [0, seconds])).toBe(`boot:9092 responds, but advertises one:9092, ${words}: see advertised.listeners`)
+    const advice = `see advertised.listeners${seconds === 20 ? ', and check that this broker is running' : ''}`
+    expect(judge(one, code, [0, seconds])).toBe(`boot:9092 responds, but advertises one:9092, ${words}: ${advice}`)
   })
 
   test('is given up after 2.5 s if no address works, because one of them belongs to the broker that answers', () => {
