@@ -235,8 +235,8 @@ const LISTED: readonly Check[] = [
   ...Object.entries(KAFKA_JOBS).map(
     ([name, jobs]): Check => ({
       name: `kafka-${name}`,
-      // testComplexShareConsumer allows 45 s for 2,000 writes in a row. Beside other checks, Kafka itself takes longer.
-      lane: name === 'clients' ? 'alone' : 'computing',
+      // Two parts limit the time for writes in a row. Beside other checks, Kafka itself takes longer (docs/internals/kafka-tests.md).
+      lane: name === 'clients' || name === 'mirror' ? 'alone' : 'computing',
       page: 'conformance',
       what: `Apache Kafka's own tests, part \`${name}\``,
       commands: [harness('kafka-tests', `--part ${name} --jobs ${jobs}`)],
