@@ -21,7 +21,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     file: 'src/log/recovery/recovery.ts',
     text: 'if (base !== expected) {',
     replacement: "if (base < expected || (base > expected && !this.#state.marks.has('gaps'))) {",
-    caughtBy: 'test/log/compaction/model.exam.ts',
+    caughtBy: 'test/log/recovery/compacted.test.ts',
   },
   {
     name: 'a full disk prevents the index from being stored, so that the shutdown is not clean',
