@@ -130,7 +130,8 @@ class Copy {
 
   /** The status is null if the time is over. A process that crashes says nothing about the bug, so that is an error. */
   #run(script: string, args: readonly string[], timeout: number): { status: number | null; output: string } {
-    const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0', [COUNTS_VARIABLE]: undefined }
+    // The gate sets SEED, which random tests read too. They must catch the bug with the seeds that they play in CI.
+    const env = { ...process.env, SEED: undefined, NO_COLOR: '1', FORCE_COLOR: '0', [COUNTS_VARIABLE]: undefined }
     const options = { cwd: this.folder, env, encoding: 'utf8', timeout, killSignal: 'SIGKILL', maxBuffer: 1 << 28 } as const
     const { status, signal, error, stdout, stderr } = spawnSync(process.execPath, [join(this.folder, script), ...args], options)
     if (signal !== null && error === undefined) throw new Error(`${script} crashed with ${signal}:\n${stderr.slice(-2000)}`)
