@@ -14,7 +14,7 @@
   </modules>
 
   <properties>
-    <revision>0.6.0</revision>
+    <revision>0.7.0</revision>
     <!-- Chooses the versions of JUnit, Spring and Kafka's client. The jars are compiled with this one, and also tested with Boot 4. -->
     <boot.version>3.5.16</boot.version>
     <!-- The tests take Node and the program from the jar that `npm run dist` has written for this platform. -->

@@ -22,13 +22,13 @@
     <dependency>
       <groupId>ottla</groupId>
       <artifactId>ottla-junit</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>ottla</groupId>
       <artifactId>ottla-spring</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -47,7 +47,7 @@
     <dependency>
       <groupId>ottla</groupId>
       <artifactId>ottla-testcontainers</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
