@@ -3,6 +3,7 @@
 import { plainMessage, plainText } from '../../../util/quote.ts'
 import { counted, some } from '../../../util/words.ts'
 import { DEPENDENCIES, type DependencyKind } from '../dependencies/kinds.ts'
+import { requestSubject } from '../dependencies/tcp/requests.ts'
 import { effectText } from './clauses.ts'
 import { clientNameOf } from './clients.ts'
 import { eventsOf, type LogEvent, NO_ANSWER, OK } from './events.ts'
@@ -24,7 +25,7 @@ function dependencySentences(facts: EventIndex, kind: DependencyKind): string[] 
   const { effect, unconnected, unused } = DEPENDENCIES[kind]
   if (unconnected !== undefined && !facts.of('connection').some(each => each.kind === kind)) return [unconnected]
   const effects = facts.of(effect)
-  const sent = [...new Set(effects.flatMap(({ subject }) => subject ?? []))]
+  const sent = [...new Set(effects.flatMap(each => (each.type === 'exchange' ? requestSubject(each.server) : (each.subject ?? []))))]
   const failed = effects.filter(hasFailed).slice(0, 1)
   const advice = failed.some(each => each.type === 'statement' && each.code === UNDEFINED_TABLE)
     ? ['Create its tables with --sql FILE or --migrate COMMAND.']

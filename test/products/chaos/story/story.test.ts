@@ -110,6 +110,11 @@ test.each([
   expect(nounOf(topic).one).toBe(one)
 })
 
+test('the sum names a server of --proxy once, and not each position of a request', () => {
+  const connected = { type: 'connection', kind: 'proxy', process: 'a', atMs: 0 } as const
+  expect(seenOf([connected, ...logOf('1 sends; 2 sends')], ['proxy']).at(-1)).toBe('It has sent a request to $DB.')
+})
+
 test('the sum of what the brokers saw names the missing step', () => {
   expect(seenOf(logOf('0 start'))).toEqual(['None of its requests has reached a broker.'])
   expect(seenOf(logOf('0 fetches 9; 0 member join; 1 gets; 2 writes INVALID_RECORD', { software: 'kgo' }))).toEqual([
