@@ -1,6 +1,7 @@
 // Sends the records of numbered lines, for `ottla produce` and kafka-console-producer. A failure names its line, and what was sent.
 // Many records are in flight, so some after a refused line may be stored. A large record is the usual refusal, and is sent alone.
 import type { Admin, Producer, ProducerRecord } from '../../../src/index.ts'
+import { type ItemFailure, itemFailuresOf } from '../../../src/util/item-failures.ts'
 
 export interface LineRecord extends Omit<ProducerRecord, 'topic' | 'headers'> {
   /** From 1. */
@@ -15,7 +16,7 @@ export interface LineTarget {
   readonly maxBytes?: number | undefined
   /** True: each record is acknowledged before the next one is sent. */
   readonly isSynchronous?: boolean
-  /** Called for each acknowledgement. */
+  /** Called when records have an outcome. */
   readonly onProgress?: () => void
 }
 
@@ -23,18 +24,18 @@ export interface LineTarget {
 const LARGE_BYTES = 1_000_000
 /** Kafka's default of socket.request.max.bytes. A broker closes the connection of a larger request, and the producer would retry it. */
 const REQUEST_BYTES = 100 * 1024 * 1024
-/** A broker refuses a whole batch for one record. The client says this of the others. */
-const OF_ANOTHER_RECORD = /refused because of another record/
 
 export class LineSender {
   acknowledged = 0
-  /** Total size of the acknowledged keys and values. */
+  /** Total size of the keys and values that have an outcome. */
   bytes = 0
   readonly #producer: Producer
   readonly #admin: Admin
   readonly #target: LineTarget
   /** `index` is the number of records that the producer had got before the failed one. */
-  readonly #failures: { readonly line: number; readonly index: number; readonly error: Error }[] = []
+  readonly #failures: (ItemFailure & { readonly line: number })[] = []
+  /** Each settles when the outcome of its records is counted. */
+  readonly #inFlight = new Set<Promise<void>>()
   #givenCount = 0
   #topicMaxBytes: number | undefined
 
@@ -55,16 +56,17 @@ export class LineSender {
     } catch (error) {
       inputError = error as Error
     }
-    await this.#producer.flush()
+    await this.#flush()
     if (this.#failures.length > 0) throw this.#firstFailure()
     if (inputError !== undefined) throw withLines(inputError, [inputError.message, `Records sent before it: ${this.acknowledged}.`])
   }
 
   #firstFailure(): Error {
     const failures = this.#failures.toSorted((a, b) => a.index - b.index)
+    // A broker refuses a whole batch for one record.
     const earlierCount = Math.max(
       0,
-      failures.findIndex(({ error }) => !OF_ANOTHER_RECORD.test(error.message)),
+      failures.findIndex(({ isToBlame }) => isToBlame),
     )
     const { line, index, error } = failures[earlierCount]!
     const laterCount = this.acknowledged - (index - earlierCount)
@@ -79,31 +81,48 @@ export class LineSender {
   /** Returns false after a failure. */
   async #sendBatch(records: readonly LineRecord[]): Promise<boolean> {
     const { maxBytes = REQUEST_BYTES, isSynchronous } = this.#target
-    for (const record of records) {
+    let from = 0
+    for (const [i, record] of records.entries()) {
       const sizeBytes = (record.headers ?? []).reduce((sum, { value }) => sum + (value?.length ?? 0), sizeOf(record))
       const isLarge = sizeBytes > Math.min(LARGE_BYTES, maxBytes)
-      if (isLarge) await this.#producer.flush()
+      if (!isLarge && !isSynchronous) continue
+      this.#send(records.slice(from, i))
+      from = i + 1
+      await this.#flush()
       if (this.#failures.length > 0) return false
       if (isLarge) await this.#refuseTooLarge(record.line, sizeBytes)
-      this.#send(record)
-      if (isLarge || isSynchronous) await this.#producer.flush()
+      this.#send([record])
+      await this.#flush()
+      if (this.#failures.length > 0) return false
     }
+    if (this.#failures.length === 0) this.#send(records.slice(from))
     await this.#producer.ready()
     return this.#failures.length === 0
   }
 
-  #send(record: LineRecord): void {
-    const { line, key, value, headers, partition, timestamp } = record
-    const sizeBytes = sizeOf(record)
-    const index = this.#givenCount++
-    this.#producer.send({ topic: this.#target.topic, key, value, headers, partition, timestamp }).then(
-      () => {
-        this.acknowledged++
-        this.bytes += sizeBytes
-        this.#target.onProgress?.()
-      },
-      (error: Error) => this.#failures.push({ line, index, error }),
-    )
+  /** One promise for all records takes less CPU time than one for each. */
+  #send(records: readonly LineRecord[]): void {
+    const { topic, onProgress } = this.#target
+    const givenCount = this.#givenCount
+    this.#givenCount += records.length
+    const settle = (failures: readonly ItemFailure[]) => {
+      for (const each of failures) this.#failures.push({ ...each, line: records[each.index]!.line, index: givenCount + each.index })
+      this.acknowledged += records.length - failures.length
+      for (const record of records) this.bytes += sizeOf(record)
+      this.#inFlight.delete(sending)
+      onProgress?.()
+    }
+    const sending: Promise<void> = this.#producer
+      .sendBatch(records.map(({ key, value, headers, partition, timestamp }) => ({ topic, key, value, headers, partition, timestamp })))
+      .then(
+        () => settle([]),
+        (error: Error) => settle(itemFailuresOf(error, records.length)),
+      )
+    this.#inFlight.add(sending)
+  }
+
+  async #flush(): Promise<void> {
+    await Promise.all([this.#producer.flush(), ...this.#inFlight])
   }
 
   async #refuseTooLarge(line: number, sizeBytes: number): Promise<void> {

@@ -1,6 +1,7 @@
 // Settles the promises that callers of a producer hold: one for each record, or one for a list of records.
 // Part of the shell in ../record-sender.ts.
 import { KafkaError } from '../../../protocol/errors.ts'
+import { type ItemFailure, withItemFailures } from '../../../util/item-failures.ts'
 import type { Occupancy } from '../cluster/operation.ts'
 import { type Batch, type DeliveredRecord, type Owner, ownersOf, type Ticket } from './accumulator.ts'
 import type { Failure, SenderEffect } from './sender-state.ts'
@@ -54,8 +55,7 @@ export class BatchTicket implements Ticket {
   readonly #resolve: (results: DeliveredRecord[]) => void
   readonly #reject: (error: Error) => void
   #unsettled: number
-  #failedCount = 0
-  #failure: { readonly index: number; readonly error: Error; readonly isToBlame: boolean } | undefined
+  readonly #failures: ItemFailure[] = []
 
   constructor(wave: Wave, count: number, resolve: (results: DeliveredRecord[]) => void, reject: (error: Error) => void) {
     this.#wave = wave
@@ -69,18 +69,16 @@ export class BatchTicket implements Ticket {
     this.#results[index] = result
   }
 
-  /** Keeps the first error, but prefers one of a faulty record over one that merely shared its batch. */
   failed(index: number, error: Error, isToBlame: boolean): void {
-    if (this.#failure === undefined || (isToBlame && !this.#failure.isToBlame)) this.#failure = { index, error, isToBlame }
-    this.#failedCount++
+    this.#failures.push({ index, error, isToBlame })
   }
 
   settled(count: number): void {
     this.#unsettled -= count
     if (this.#unsettled > 0) return
     const all = this.#results.length
-    if (this.#failure === undefined) this.#resolve(this.#results)
-    else this.#reject(withCount(this.#failure, this.#failedCount, all))
+    if (this.#failures.length === 0) this.#resolve(this.#results)
+    else this.#reject(withItemFailures(errorOfAll(this.#failures, all), this.#failures))
     settle(this.#wave, all)
   }
 }
@@ -124,7 +122,10 @@ function theOther(one: Owner, other: Owner): string {
   return one.ticket === other.ticket ? `records[${other.index}]` : 'another record in the same batch'
 }
 
-function withCount({ index, error }: { readonly index: number; readonly error: Error }, failedCount: number, count: number): Error {
+/** Takes the first error, but prefers one of a faulty record over one that merely shared its batch. */
+function errorOfAll(failures: readonly ItemFailure[], count: number): Error {
+  const { index, error } = failures.find(({ isToBlame }) => isToBlame) ?? failures[0]!
+  const failedCount = failures.length
   if (!(error instanceof KafkaError) || count === 1) return error
   const what = failedCount === 1 ? `1 of ${count} records failed` : `${failedCount} of ${count} records failed, the first`
   return new KafkaError(error.code, `${what}: records[${index}]: ${error.message}`, { cause: error })
