@@ -255,7 +255,7 @@ export const TOPIC_FIELDS = {
   health: HEALTH,
   /** True if the writes of one of its partitions are stuck. */
   isStuck: FLAG,
-  /** Offsets between start and end. Markers of transactions and gaps of compaction count too. */
+  /** An upper limit: the first 32 KiB of each partition are counted while the topic is shown, and each other offset counts as a record. */
   recordCount: NUMBER_OR_NULL,
   recordsPerSecond: NUMBER_OR_NULL,
   /** Size of one copy of each partition. */

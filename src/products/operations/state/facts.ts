@@ -82,7 +82,7 @@ export interface TopicFacts {
   deniedAt: number
   /** The last record that was looked at, with the sum of the high watermarks at that time. */
   lastRecord: { readonly isDeadLetter: boolean; readonly timestamp: number; readonly readAt: number; readonly endSum: number } | null
-  /** In a dead letter topic: its partitions as a reader sees them that has no offset yet. */
+  /** In a dead letter topic, and in one that was on a screen: its partitions as a reader sees them that has no offset yet. */
   unread: readonly ReadPartition[]
 }
 

@@ -28,7 +28,11 @@ export function backlogOf(read: ReadPartition, partition: PartitionFacts): Backl
 /** Each offset that has not been read counts as a record. Null if the end of the partition is not known. */
 export function waitingIn(facts: ClusterFacts, read: ReadPartition): number | null {
   const partition = partitionOf(facts, read)
-  if (partition?.highWatermark == null) return null
+  return partition === undefined ? null : recordsAfter(read, partition)
+}
+
+export function recordsAfter(read: ReadPartition, partition: PartitionFacts): number | null {
+  if (partition.highWatermark === null) return null
   const { recordCount = 0, endOffset = startOf(read, partition) } = backlogOf(read, partition) ?? {}
   return shareLag(recordCount + Math.max(0, partition.highWatermark - endOffset), read.reportedLag)
 }

@@ -47,6 +47,21 @@ async function list(request: Parameters<typeof api.get<'/api/record/list'>>[1], 
   return records.slice(0, count)
 }
 
+test('counts and the last records leave out markers and aborted records', async () => {
+  await kafka.admin().createTopics([{ name: 'paid', numPartitions: 1 }])
+  await using inTransactions = kafka.producer({ transactionalId: 'paying' })
+  for (const key of ['a', 'b', 'c']) await inTransactions.transaction(tx => tx.send({ topic: 'paid', key, value: '' }))
+  const aborted = inTransactions.transaction(async tx => {
+    await tx.send({ topic: 'paid', key: 'd', value: '' })
+    throw new Error('declined')
+  })
+  await expect(aborted).rejects.toThrow('declined')
+  const counted = async () => (await api.get('/api/topic/list', { search: 'paid' })).rows[0]?.recordCount
+  await expect.poll(async () => (await api.get('/api/topic/describe', { topic: 'paid' })).partitions.rows[0]?.lastStableOffset).toBe(8)
+  await expect.poll(counted).toBe(3)
+  expect(keysOf(await list({ topic: 'paid', from: '-2' }))).toEqual(['b', 'c'])
+})
+
 test('the pages of a list have each record once', async () => {
   const keys = keysOf(await list({ topic: 'orders', limit: 70 }))
   expect(keys[0]).toBe('c-299')

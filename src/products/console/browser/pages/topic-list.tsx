@@ -16,6 +16,8 @@ type Sort = NonNullable<RequestOf<'listTopics'>['sort']>
 
 const SORTS: readonly Sort[] = ['name', 'rate', 'size', 'records', 'lag', 'health']
 
+export const COUNT_HINT = 'In a large topic, markers of transactions, aborted records and the gaps of compaction count too'
+
 const NO_TOPICS = (
   <Empty title="There is no topic yet, or none that you may see.">Create one here, or let a producer write its first record.</Empty>
 )
@@ -63,7 +65,7 @@ function Topics({ list, sort }: { readonly list: TopicList; readonly sort: Sort 
     { title: 'Health', width: 9.5, sort: by('health'), cell: row => <HealthBadge row={row} /> },
     { title: 'Partitions', width: 6, isFigure: true, cell: ({ partitionCount }) => count(partitionCount) },
     { title: 'Replicas', width: 6, isFigure: true, hint: 'The replication factor', cell: ({ replicationFactor }) => replicationFactor },
-    { title: 'Records', width: 8, isFigure: true, sort: by('records'), cell: ({ recordCount }) => count(recordCount) },
+    { title: 'Records', width: 8, isFigure: true, hint: COUNT_HINT, sort: by('records'), cell: ({ recordCount }) => count(recordCount) },
     { title: 'Per second', width: 7.5, isFigure: true, sort: by('rate'), cell: ({ recordsPerSecond }) => rate(recordsPerSecond) },
     { title: 'Size', width: 6, isFigure: true, sort: by('size'), cell: ({ sizeBytes }) => size(sizeBytes) },
     { title: 'Groups behind', width: 9, isFigure: true, sort: by('lag'), cell: row => <GroupsBehind row={row} /> },

@@ -3,6 +3,7 @@ import type { ConsumedRecord, OffsetSpec } from '../../../../client/api.ts'
 import { plainText } from '../../../../util/quote.ts'
 import { verb } from '../../../../util/words.ts'
 import { OperationError } from '../../../operations/failure.ts'
+import { startsOfLast } from '../../../operations/logs/last-records.ts'
 import { RangeReader } from '../../../operations/records/range-reader.ts'
 import { listed } from '../../../operations/state/words.ts'
 import { positionOf, type WrittenOffset } from '../../../operations/written-time.ts'
@@ -177,8 +178,10 @@ export async function firstCursor(
     ask('latest'),
     position.type === 'time' ? ask({ timestamp: position.timestamp }) : [],
   ])
+  const logs = partitions.map((partition, i) => ({ topic, partition, startOffset: starts[i]!, endOffset: ends[i]!, isCommitted: true }))
+  const found = position.type === 'beforeEnd' ? await startsOfLast(client.kafka, logs, position.count) : atTime
   const ranges = partitions
-    .map((partition, i): Range => ({ partition, start: Math.max(starts[i]!, startOf(position, ends[i]!, atTime[i] ?? -1)), end: ends[i]! }))
+    .map((partition, i): Range => ({ partition, start: Math.max(starts[i]!, startOf(position, ends[i]!, found[i] ?? -1)), end: ends[i]! }))
     .filter(({ start, end }) => start < end)
   const cursor = { isBackwards: position.type === 'latest', ranges, ends: new Map(partitions.map((partition, i) => [partition, ends[i]!])) }
   const offline = chosen.filter(({ leaderId }) => leaderId < 0).map(({ partition }) => partition)
@@ -187,10 +190,9 @@ export async function firstCursor(
   return { cursor, problem: `${subject} no leader, and cannot be read.` }
 }
 
-/** @param atTime  the offset of the position's time; -1 if all records are older */
-function startOf(position: WrittenOffset, end: number, atTime: number): number {
+/** @param found  the offset of the position's time, or of the first of its last records; -1 if all records are older */
+function startOf(position: WrittenOffset, end: number, found: number): number {
   if (position.type === 'offset') return position.offset
-  if (position.type === 'beforeEnd') return end - position.count
-  if (position.type === 'time') return atTime === -1 ? end : atTime
+  if (position.type === 'beforeEnd' || position.type === 'time') return found === -1 ? end : found
   return 0
 }

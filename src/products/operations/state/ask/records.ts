@@ -54,6 +54,13 @@ export async function readBacklogs(poll: Poll, reads: readonly ReadPartition[], 
   await inTurns(due.slice(0, limits.backlogs), ({ read, partition }) => readBacklog(poll, read, partition))
 }
 
+/** Counts the records of whole topics, as for a group that has read nothing. */
+export async function readWholeTopics(poll: Poll, topics: readonly TopicFacts[], limits: ReadLimits): Promise<void> {
+  for (const topic of topics) topic.unread = topic.partitions.map((each, i) => topic.unread[i] ?? withoutOffset(each, poll.at))
+  const reads = topics.flatMap(({ unread }) => unread)
+  await readBacklogs(poll, reads, limits)
+}
+
 function isUncounted(poll: Poll, read: ReadPartition, partition: PartitionFacts): boolean {
   if (startOf(read, partition) >= (partition.highWatermark ?? 0)) return false
   const known = backlogOf(read, partition)
@@ -149,7 +156,6 @@ export async function readLastRecords(poll: Poll, topics: readonly TopicFacts[],
     const isDeadLetter =
       topic.lastRecord?.isDeadLetter === true || records.some(record => deadLetterOf(record) !== undefined && !isOfRetryTopic(record))
     if (isDeadLetter) poll.facts.deadLetterTopics.add(topic.name)
-    if (isDeadLetter) topic.unread = topic.partitions.map((each, i) => topic.unread[i] ?? withoutOffset(each, poll.at))
     // A dead letter may keep the timestamp of the record that has failed.
     const grownAt = (topic.lastRecord?.endSum ?? Number.POSITIVE_INFINITY) < endSumOf(topic) ? topic.lastRecord!.readAt : 0
     const timestamp = records.reduce((newest, record) => Math.max(newest, record.timestamp), grownAt)

@@ -22,7 +22,7 @@ import { askDefaultFactor, askMinIsr, askQuorum, askTopics } from './metadata.ts
 import { askDisks, askOffsets, askReports } from './partitions.ts'
 import { failed, isOver, type Poll } from './poll.ts'
 import { askProgress } from './progress.ts'
-import { needsHistory, type ReadLimits, readBacklogs, readHistories, readLastRecords } from './records.ts'
+import { needsHistory, type ReadLimits, readBacklogs, readHistories, readLastRecords, readWholeTopics } from './records.ts'
 import { askTransactions } from './transactions.ts'
 
 export interface RoundOptions {
@@ -179,9 +179,9 @@ async function askDetails(poll: Poll, { focus, share, limits }: RoundOptions, sl
   await Promise.all([askOffsets(poll, asked), askDisks(poll, topics), askMinIsr(poll, entriesNamed(facts.topics, changed.topics))])
   const readDeadLetters = async () => {
     await readLastRecords(poll, topics, limits)
-    await readBacklogs(
+    await readWholeTopics(
       poll,
-      topics.flatMap(({ unread }) => unread),
+      topics.filter(({ lastRecord }) => lastRecord?.isDeadLetter),
       limits,
     )
   }
@@ -198,6 +198,8 @@ async function askDetails(poll: Poll, { focus, share, limits }: RoundOptions, sl
   }
   await Promise.all([askTransactions(poll, asked), readGroups()])
   for (const group of groups) sample(poll, group)
+  // The topics on a screen get the bytes that are left.
+  await readWholeTopics(poll, entriesNamed(facts.topics, focus.topics), limits)
 }
 
 /** Returns the names of one slice of the topics or groups. */

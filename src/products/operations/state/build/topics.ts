@@ -2,8 +2,17 @@
 import type { TopicPartition } from '../../../../client/api.ts'
 import { decodeBookmark, redriveGroupOf } from '../../redrive/bookmark.ts'
 import type { DeadLetterTopic, Health, PartitionState, TopicState } from '../cluster-state.ts'
-import { type ClusterFacts, changePerSecond, entriesNamed, type PartitionFacts, plus, sumOfAll, type TopicFacts } from '../facts.ts'
-import { waitingIn } from '../lag.ts'
+import {
+  type ClusterFacts,
+  changePerSecond,
+  entriesNamed,
+  type PartitionFacts,
+  plus,
+  type ReadPartition,
+  sumOfAll,
+  type TopicFacts,
+} from '../facts.ts'
+import { recordsAfter, waitingIn } from '../lag.ts'
 
 /** The worst first. */
 const HEALTH: readonly Health[] = ['offline', 'under-min-isr', 'under-replicated', 'healthy']
@@ -18,11 +27,9 @@ export function topicRow(topic: TopicFacts, groups: TopicState['groups'], stuck?
   )
   const rate = changePerSecond(topic.ends, RATE_MS)
   let health: Health = 'healthy'
-  let recordCount: number | null = 0
   let sizeBytes: number | null = 0
   for (const partition of partitions) {
     if (HEALTH.indexOf(partition.health) < HEALTH.indexOf(health)) health = partition.health
-    recordCount = plus(recordCount, offsetCountOf(partition))
     sizeBytes = plus(sizeBytes, sizeOf(partition))
   }
   return {
@@ -30,7 +37,7 @@ export function topicRow(topic: TopicFacts, groups: TopicState['groups'], stuck?
     isInternal: topic.isInternal || topic.name === SCHEMAS_TOPIC,
     health,
     isStuck: stuck !== undefined,
-    recordCount,
+    recordCount: sumOfAll(topic.partitions.map((partition, i) => recordCountOf(partition, topic.unread[i]))),
     recordsPerSecond: rate === null ? null : rounded(Math.max(0, rate)),
     sizeBytes,
     groups,
@@ -64,8 +71,10 @@ function partitionRow(facts: PartitionFacts, minIsr: number, isStuck: boolean): 
   }
 }
 
-function offsetCountOf({ logStartOffset, highWatermark }: PartitionState): number | null {
-  return logStartOffset === null || highWatermark === null ? null : highWatermark - logStartOffset
+function recordCountOf(partition: PartitionFacts, whole: ReadPartition | undefined): number | null {
+  const { logStartOffset, highWatermark } = partition
+  if (logStartOffset === null || highWatermark === null) return null
+  return whole === undefined ? highWatermark - logStartOffset : recordsAfter(whole, partition)
 }
 
 /** That of the leader's copy, or else of the first one that is known. */

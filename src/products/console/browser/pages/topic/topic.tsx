@@ -18,11 +18,11 @@ import { Pager, usePageRequest } from '../../parts/paging.tsx'
 import { Facts, Notice } from '../../parts/status.tsx'
 import { count, rate, size, UNKNOWN } from '../../text/amounts.ts'
 import { Groups } from '../group-list.tsx'
+import { COUNT_HINT } from '../topic-list.tsx'
 import { RecordsTab } from './records.tsx'
 import { SettingsTab } from './settings.tsx'
 
 const TABS: Readonly<Record<TopicTab, string>> = { records: 'Records', partitions: 'Partitions', groups: 'Groups', settings: 'Settings' }
-const COUNT_HINT = 'Counted by offsets: markers of transactions, aborted records and those that compaction has removed count too'
 const PARENT = { title: 'Topics', href: below('/topics') }
 
 interface TopicProps {
