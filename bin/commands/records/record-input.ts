@@ -134,18 +134,18 @@ function jsonParser(options: InputOptions): InputFormat['parse'] {
 
 function lineParser(options: InputOptions): Pick<InputFormat, 'parse' | 'advice'> {
   const separator = options.keySeparator === undefined ? undefined : separatorBytes(options.keySeparator)
-  const fixed = fixedParts(options)
+  const { headers, partition } = fixedParts(options)
   const nullText = options.null === undefined ? undefined : Buffer.from(options.null)
   const orNull = (bytes: Buffer) => (nullText?.equals(bytes) ? null : bytes)
   let lineNumber = 0
   let firstEmptyLine: number | undefined
   const parse = (line: Buffer) => {
     lineNumber++
-    if (separator === undefined) return { ...fixed, key: null, value: orNull(line) }
-    if (line.length === 0) firstEmptyLine ??= lineNumber
-    const at = line.indexOf(separator)
-    if (at < 0) return { ...fixed, key: null, value: orNull(line) }
-    return { ...fixed, key: orNull(line.subarray(0, at)), value: orNull(line.subarray(at + separator.length)) }
+    if (separator !== undefined && line.length === 0) firstEmptyLine ??= lineNumber
+    const at = separator === undefined ? -1 : line.indexOf(separator)
+    // With a spread in place of these fields, the command takes half as long again.
+    if (at < 0) return { headers, partition, key: null, value: orNull(line) }
+    return { headers, partition, key: orNull(line.subarray(0, at)), value: orNull(line.subarray(at + separator!.length)) }
   }
   const advice = () =>
     firstEmptyLine === undefined ? undefined : `Line ${firstEmptyLine} is empty. Each empty line was sent as a record without a key.`
