@@ -7,14 +7,14 @@ export interface ItemFailure {
   readonly isToBlame: boolean
 }
 
-/** The command line and the library are separate bundles, so the key is global. */
+/** The command line and the library are separate bundles, so the key is global. Its value is a function, which prints as one line. */
 const KEY = Symbol.for('ottla.itemFailures')
 
 export function withItemFailures(error: Error, failures: readonly ItemFailure[]): Error {
-  return Object.defineProperty(error, KEY, { value: failures })
+  return Object.assign(error, { [KEY]: () => failures })
 }
 
 /** Without attached failures, the operation was refused as a whole, so each of its `count` items has this error. */
-export function itemFailuresOf(error: Error & { [KEY]?: readonly ItemFailure[] }, count: number): readonly ItemFailure[] {
-  return error[KEY] ?? Array.from({ length: count }, (_, index) => ({ index, error, isToBlame: true }))
+export function itemFailuresOf(error: Error & { [KEY]?: () => readonly ItemFailure[] }, count: number): readonly ItemFailure[] {
+  return error[KEY]?.() ?? Array.from({ length: count }, (_, index) => ({ index, error, isToBlame: true }))
 }
