@@ -76,7 +76,7 @@ export interface Follower {
   failedMs: number
   /** True if the follower has fetched since it last left the ISR. */
   hasFetched: boolean
-  /** The follower's durable offset when it was last removed from the ISR for lagging; -1 if it never was. */
+  /** The follower's durable offset when the ISR last shrank to one without it; -1 if that never happened. */
   droppedAtOffset: number
   /** The follower's last valid fetch offset, below which its log matches the leader's; -1 if it has none in this leader epoch. */
   fetchOffset: number
@@ -476,8 +476,8 @@ function shrink(replica: LeaderReplica, tick: Extract<ReplicaEvent, { type: 'tic
   })
   if (left.length === replica.isr.length) return NOTHING
   for (const [brokerId, follower] of replica.followers) {
-    if (!replica.isr.includes(brokerId) || left.includes(brokerId)) continue
-    follower.failedMs = now
+    if (left.includes(brokerId)) continue
+    if (replica.isr.includes(brokerId)) follower.failedMs = now
     follower.droppedAtOffset = ackableOffsetOf(follower)
   }
   return propose(replica, left, 'lagging')
@@ -497,7 +497,8 @@ function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
 /**
  * True if the follower may join the ISR. Reaching the high watermark is not always enough:
  * - The log ends at 10, and the only follower is removed at 7. Below min.insync.replicas, the high watermark stays at 7. The follower must
- *   fetch again and get beyond 7, or a stuck follower would rejoin at once.
+ *   fetch again and get beyond 7, or a stuck follower would rejoin at once. So must a demoted one that stands in: it may be cut off too,
+ *   and by joining it would end the removed follower's place in the ELR.
  * - A new leader starts its epoch at 10 with a high watermark of 7. The previous leader may have committed offsets 7 to 9, so the follower
  *   must reach 10.
  */

@@ -121,6 +121,21 @@ test.each([
   }),
 )
 
+test('a leader that is cut off from a follower and from a demoted one is replaced by the follower within 5 s', () =>
+  withScene(SEPARATE, async ({ cluster, ids, write, pass, leaderOf }) => {
+    const [demoted] = ids
+    cluster.hangDisk(demoted)
+    await write()
+    await pass(10_000)
+    cluster.healDisk(demoted)
+    await pass(4000)
+    expect(cluster.partition('orders', 0, 1)!.isr).not.toContain(demoted)
+    const [leader, follower] = leaderOf() === ids[1] ? [ids[1], ids[2]] : [ids[2], ids[1]]
+    cluster.isolate(leader, [demoted, follower])
+    expect(await write()).toBeLessThan(5000)
+    expect(leaderOf()).toBe(follower)
+  }))
+
 test('a transaction takes less than 5 s if its leader is cut off from the followers and from the transaction coordinator', () =>
   withScene({ ...SEPARATE, properties: { 'transaction.state.log.num.partitions': '1' } }, async ({ cluster, ids, leaderOf }) => {
     const producer = cluster.kafka.producer({ transactionalId: 'billing' })
