@@ -55,9 +55,11 @@ async function pollOnce(connection: Connection, incarnation: number, { history, 
     })
   }
   const offsets = await connection.request(ListOffsets, { replicaId: -1, isolationLevel: 0, topics: asked, timeoutMs: TIMEOUT_MS }, timeout)
-  for (const [t, { name, partitions }] of offsets.topics.entries()) {
-    for (const [p, { partitionIndex, errorCode, offset }] of partitions.entries()) {
-      const leaderEpoch = asked[t]?.partitions[p]?.currentLeaderEpoch
+  for (const { name, partitions } of offsets.topics) {
+    // The protocol promises no order, and a topic without partitions may be left out.
+    const queries = asked.find(each => each.name === name)?.partitions
+    for (const { partitionIndex, errorCode, offset } of partitions) {
+      const leaderEpoch = queries?.find(each => each.partitionIndex === partitionIndex)?.currentLeaderEpoch
       // The request contained the epoch, so an answer without an error belongs to that epoch.
       if (errorCode === 0 && leaderEpoch !== undefined)
         history.add({ type: 'highWatermark', topic: name, partition: partitionIndex, leaderEpoch, offset })
