@@ -1,7 +1,9 @@
 """Python's three Kafka clients, in all codecs. The wheel has no native codecs, and must not complain about that."""
 
 import asyncio
-from contextlib import closing
+import gc
+import warnings
+from contextlib import closing, contextmanager
 
 import aiokafka
 import confluent_kafka
@@ -10,6 +12,16 @@ import pytest
 
 # The value is long enough for every client to compress it.
 KEY, VALUE, HEADERS = b"\x00\xfe", b"\xff\x00" * 2000, [("a", b"\x80"), ("a", b"second")]
+
+
+@contextmanager
+def forgiving_kafka_python():
+    """kafka-python 3.0 leaves a socket to the garbage collector if it is closed while it connects, with Kafka too."""
+    gc.collect()
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "unclosed <socket", ResourceWarning)
+        yield
+        gc.collect()
 
 
 def with_confluent_kafka(servers, topic, codec):
@@ -22,6 +34,7 @@ def with_confluent_kafka(servers, topic, codec):
         return [(message.key(), message.value(), message.headers()) for message in consumer.consume(2, 30)]
 
 
+@forgiving_kafka_python()
 def with_kafka_python(servers, topic, codec):
     with closing(kafka_python.KafkaProducer(bootstrap_servers=servers, compression_type=codec)) as producer:
         producer.send(topic, VALUE, KEY, HEADERS).get(30)
@@ -55,9 +68,12 @@ def test_bytes_pass_unchanged_in_both_directions(kafka, topic, write_and_read, c
 @pytest.mark.asyncio
 @pytest.mark.kafka(tls=True, users={"alice": "secret"})
 async def test_client_kwargs_let_kafka_python_and_aiokafka_in(kafka, topic):
-    producer = kafka_python.KafkaProducer(**kafka.client_kwargs)
-    producer.send(topic, b"apples").get(30)
-    producer.close()
+    @forgiving_kafka_python()
+    def write():
+        with closing(kafka_python.KafkaProducer(**kafka.client_kwargs)) as producer:
+            producer.send(topic, b"apples").get(30)
+
+    write()
     async with aiokafka.AIOKafkaProducer(**kafka.client_kwargs) as other:
         await other.send_and_wait(topic, b"pears")
     await kafka.aio.assert_records(topic, ["apples", "pears"])
