@@ -46,6 +46,12 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(counts.acked).toBeGreaterThan(0)
   })
 
+  test('seed 1025561916, in which a flipped offset in a compacted log looks like a gap', async () => {
+    const result = await simulate(1025561916, clusterPlanOf(1025561916))
+    expect(reasonsOf(result)).toEqual([])
+    expect(result.troubles['bad disks']).toBeGreaterThan(0)
+  })
+
   test.each([24, 32])('seed %d, in which a replica is away while tombstones and markers are removed', async seed => {
     const result = await simulate(seed, clusterPlanOf(seed))
     expect(reasonsOf(result)).toEqual([])

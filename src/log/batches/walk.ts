@@ -13,7 +13,7 @@ export interface ReadBounds {
   readonly endOffset: number
   /** The first batch is returned even if it is larger than maxBytes. */
   readonly minOneBatch: boolean
-  /** Whether compaction may have left offset gaps between batches. Only if this is false does the read check for consecutive offsets. */
+  /** Whether compaction may have left gaps between batches. The read checks for rising offsets then, else for consecutive ones. */
   readonly hasGaps?: boolean
   /**
    * Set for followers, which also need the empty batches that compaction leaves. For consumers, empty batches are skipped if other batches
@@ -53,6 +53,22 @@ export function headerFault(b: Buffer, p: number): string | undefined {
   if (baseOffset < 0 || !Number.isSafeInteger(baseOffset)) return `a batch with invalid base offset ${baseOffset}`
   if (batch.lastOffsetDelta(b, p) < 0) return `a batch with invalid last offset delta ${batch.lastOffsetDelta(b, p)}`
   return undefined
+}
+
+/** The position of the batch after the one at `p`; undefined unless the buffer holds a valid header there. */
+export function nextHeader(b: Buffer, p: number): number | undefined {
+  const next = p + batch.batchSize(b, p)
+  return next + BATCH_HEADER_BYTES <= b.length && headerFault(b, next) === undefined ? next : undefined
+}
+
+/**
+ * No checksum covers a batch's offset, and where gaps are allowed, a damaged one shows only in the order of the batches.
+ * @returns the fault, unless the batch at `p` lies within the offsets `from` and `to`, of which the latter is exclusive
+ */
+export function orderFault(b: Buffer, p: number, { from, to }: { readonly from: number; readonly to: number }): string | undefined {
+  const baseOffset = batch.baseOffset(b, p)
+  if (baseOffset >= from && batch.lastOffset(b, p) < to) return undefined
+  return `a batch has offset ${baseOffset}, but must lie between ${from} and ${to}`
 }
 
 export interface BatchSpan {
@@ -101,7 +117,7 @@ export interface FileRange {
   readonly from: number
   /** End position in bytes, exclusive. At most the file's size. */
   readonly to: number
-  /** true: the visitor gets whole batches. false: at least their headers. */
+  /** true: the visitor gets whole batches, each with the next header. false: at least their own headers. */
   readonly whole: boolean
 }
 
@@ -132,8 +148,9 @@ export async function walkFile(
     const size = batch.batchSize(chunk, p)
     if (size > left) return { position, fault: `an incomplete batch (${left} of ${size} bytes)` }
     if (size > MAX_BATCH_BYTES) return { position, fault: `a batch with an invalid size of ${size} bytes` }
-    if (range.whole && p + size > chunk.length) {
-      chunk = await file.read(position, Math.min(Math.max(size, CHUNK_BYTES), left))
+    const wanted = Math.min(size + BATCH_HEADER_BYTES, left)
+    if (range.whole && p + wanted > chunk.length) {
+      chunk = await file.read(position, Math.min(Math.max(wanted, CHUNK_BYTES), left))
       chunkPosition = position
       p = 0
       if (chunk.length < size) return { position, fault: `the file ends early, at byte ${position + chunk.length}` }

@@ -5,7 +5,7 @@ import { type Clock, EnvError, sleep } from '../../env/env.ts'
 import * as batch from '../../protocol/batch.ts'
 import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
-import { DamagedLogError, headerFault } from '../batches/walk.ts'
+import { DamagedLogError, headerFault, orderFault } from '../batches/walk.ts'
 import type { Segment } from '../segments/segment.ts'
 
 const CHUNK_BYTES = 128 * 1024
@@ -63,6 +63,7 @@ export class Scanner {
     const { truncationCount, sizeBytes: to } = segment
     let position = 0
     let wanted = CHUNK_BYTES
+    const offsets = { from: segment.baseOffset, to: segment.endOffset }
     while (position < to) {
       const chunk = await this.#read(segment, position, Math.min(wanted, to - position))
       if (segment.truncationCount !== truncationCount) throw new Interrupted(`${segment.path} was truncated during the read`)
@@ -76,7 +77,9 @@ export class Scanner {
           if (p === 0) wanted = size
           break
         }
-        if (!batch.crcIsValid(chunk, p)) throw damage(segment, position + p, 'a batch has a wrong checksum')
+        const fault = batch.crcIsValid(chunk, p) ? orderFault(chunk, p, offsets) : 'a batch has a wrong checksum'
+        if (fault !== undefined) throw damage(segment, position + p, fault)
+        offsets.from = batch.lastOffset(chunk, p) + 1
         if (!visitOne(segment, visit, chunk, p, { size, isLast: position + p + size === to })) return sliced?.()
         p += size
         if (this.#examinedBytes() - this.#examinedBefore >= SLICE_BYTES) await this.#yieldTurn(sliced)

@@ -16,10 +16,9 @@
 import { isFullDisk } from '../../env/env.ts'
 import { flushFile, isMissing, isOfOtherKind } from '../../env/files.ts'
 import * as batch from '../../protocol/batch.ts'
-import { BATCH_HEADER_BYTES } from '../../protocol/batch.ts'
 import { UNFLUSHED_WINDOW_BYTES } from '../append/writer.ts'
 import { readProducerBatch } from '../batches/producer-batch.ts'
-import { DamagedLogError, headerFault, walkFile } from '../batches/walk.ts'
+import { DamagedLogError, nextHeader, walkFile } from '../batches/walk.ts'
 import { finishSwaps } from '../compaction/swap.ts'
 import type { LogConfig } from '../config.ts'
 import type { FoundCatalog, FoundFiles } from '../directory/checkpoints.ts'
@@ -111,6 +110,8 @@ class Recovery {
   /** The producer state at the current position of the scan; undefined after batches were skipped. */
   #producers: ProducerState | undefined
   #scanning = false
+  /** The base offset of the segment after the one that is scanned. */
+  #nextBase: number | undefined
   #damage: Damage | undefined
   /** If set, the reason why the log is corrupt and not merely torn: flushed records are missing, or the metadata is older than the log. */
   #lossReason: string | undefined
@@ -233,7 +234,8 @@ class Recovery {
         this.#damage = { segment, position: 0, offset: expected, reason: `the segment starts at offset ${base}, expected ${expected}` }
         continue
       }
-      await this.#openSegment(segment, closed.get(base), bases[i + 1])
+      this.#nextBase = bases[i + 1]
+      await this.#openSegment(segment, closed.get(base), this.#nextBase)
       expected = segment.endOffset
     }
     const flushed = this.#flushedTo
@@ -326,7 +328,24 @@ class Recovery {
     if (!isNext) return `found offset ${baseOffset} where ${segment.endOffset} was expected`
     if (!batch.crcIsValid(b, p)) return `the batch at offset ${baseOffset} has a wrong checksum`
     if (!segment.canHold(batch.lastOffset(b, p))) return `offset ${baseOffset} is too far beyond the segment's base offset`
+    if (baseOffset > segment.endOffset && !this.#isGapPlausible(segment, b, p))
+      return `found offset ${baseOffset} where ${segment.endOffset} was expected, and no compaction explains the gap`
     return this.#epochFault(b, p)
+  }
+
+  /**
+   * The checksum does not cover the offset, so a gap before the batch at `p` may be a flipped bit. Example: a batch with one record has
+   * the offset 179 instead of 147. The next batch or segment, which starts at 148, shows it. So does a stored high watermark of 148, unless
+   * this replica has compacted these offsets.
+   */
+  #isGapPlausible({ endOffset }: Segment, b: Buffer, p: number): boolean {
+    const next = nextHeader(b, p)
+    const nextOffset = next === undefined ? this.#nextBase : batch.baseOffset(b, next)
+    const baseOffset = batch.baseOffset(b, p)
+    // A next batch that goes back before the gap is itself the damaged one.
+    if (nextOffset !== undefined && nextOffset > endOffset) return batch.lastOffset(b, p) < nextOffset
+    const isCompacted = baseOffset < (this.#state.comparedTo ?? 0)
+    return isCompacted || this.#highWatermark <= endOffset || this.#highWatermark > baseOffset
   }
 
   /**
@@ -340,8 +359,7 @@ class Recovery {
     const lastOffset = batch.lastOffset(b, p)
     const known = this.#epochs.epochAt(lastOffset)
     if (epoch === known || lastOffset < this.#state.localStartOffset) return undefined
-    const next = p + batch.batchSize(b, p)
-    const nextEpoch = next + BATCH_HEADER_BYTES <= b.length && headerFault(b, next) === undefined ? batch.leaderEpoch(b, next) : epoch
+    const nextEpoch = batch.leaderEpoch(b, nextHeader(b, p) ?? p)
     const goesBack = nextEpoch >= known && nextEpoch < epoch
     if (epoch >= this.#epochs.latestEpoch && epoch <= this.#maxLeaderEpoch && !goesBack) return undefined
     const fault = `the batch at offset ${batch.baseOffset(b, p)} has leader epoch ${epoch}`

@@ -11,6 +11,8 @@ import {
   findWholeBatches,
   headerFault,
   type LogSlice,
+  nextHeader,
+  orderFault,
   type ReadBounds,
   walkFile,
 } from '../batches/walk.ts'
@@ -82,10 +84,13 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
           : `${segment.path} was truncated during the read`,
       )
     }
+    // Among gaps, a batch is served only if the next header confirms its offset.
+    const peekBytesAt = (end: number) => (o.hasGaps === true ? Math.min(BATCH_HEADER_BYTES, to - end) : 0)
     while (position < to) {
       if (to - position < BATCH_HEADER_BYTES) throw new DamagedLogError(`${segment.path} has an incomplete batch at byte ${position}`)
       const chunk = await readAt(Math.min(wantedBytes, to - position))
-      const step = nextStep(chunk.bytes, o, { isHint: from === position && position > 0 && !exact, path: segment.path, position })
+      const isHint = from === position && position > 0 && !exact
+      const step = nextStep(chunk.bytes, o, { isHint, segment, position, peekBytes: peekBytesAt(position + chunk.bytes.length) })
       if (step.type === 'slice') {
         const { start, end, nextOffset } = step.span
         const bytes = start === 0 && end === chunk.bytes.length ? chunk.bytes : chunk.bytes.subarray(start, end)
@@ -99,8 +104,10 @@ function readFrom(segment: Segment, o: ReadBounds, from: number, exact: boolean)
       }
       // The requested batch starts at `position`, but is longer than the bytes just read. Read it again at its full size.
       if (step.sizeBytes > to - position) throw new DamagedLogError(`${segment.path} has an incomplete batch at byte ${position}`)
-      const whole = await readAt(step.sizeBytes)
-      return sliceOf(whole, batch.lastOffset(whole.bytes, 0) + 1, position + step.sizeBytes)
+      const end = position + step.sizeBytes
+      const { bytes, bufferRef } = await readAt(step.sizeBytes + peekBytesAt(end))
+      if (o.hasGaps === true) checkRising(bytes, step.sizeBytes, segment)
+      return sliceOf({ bytes: bytes.subarray(0, step.sizeBytes), bufferRef }, batch.lastOffset(bytes, 0) + 1, end)
     }
     return nothingAt(o, position)
   })
@@ -133,12 +140,14 @@ type Step =
   | { readonly type: 'large'; readonly sizeBytes: number }
 
 /** Decides from the bytes just read whether to return batches, read on, reread one large batch, or stop. @throws DamagedLogError */
-function nextStep(chunk: Buffer, o: ReadBounds, at: { isHint: boolean; path: string; position: number }): Step {
+function nextStep(chunk: Buffer, o: ReadBounds, at: { isHint: boolean; segment: Segment; position: number; peekBytes: number }): Step {
+  const { path } = at.segment
   if (at.isHint && headerFault(chunk, 0) === undefined && batch.baseOffset(chunk, 0) > o.offset) {
-    throw new DamagedLogError(`${at.path} has offset ${batch.baseOffset(chunk, 0)} at byte ${at.position}, expected at most ${o.offset}`)
+    throw new DamagedLogError(`${path} has offset ${batch.baseOffset(chunk, 0)} at byte ${at.position}, expected at most ${o.offset}`)
   }
-  const span = findWholeBatches(chunk, o)
-  if (o.hasGaps === false) checkOrder(chunk, span.start, { offset: o.offset, path: at.path })
+  const span = findWholeBatches(at.peekBytes === 0 ? chunk : chunk.subarray(0, -at.peekBytes), o)
+  if (o.hasGaps === true) checkRising(chunk, span.end, at.segment)
+  else if (o.hasGaps === false) checkOrder(chunk, span.start, { offset: o.offset, path })
   if (span.end > span.start) return { type: 'slice', span }
   checkEnd(chunk, span.start, o)
   if (span.start > 0) {
@@ -156,6 +165,16 @@ function checkOrder(chunk: Buffer, start: number, { offset, path }: { offset: nu
     if (baseOffset !== (expected ?? baseOffset) || (p === start && baseOffset > offset))
       throw new DamagedLogError(`${path} holds offset ${baseOffset} where ${expected ?? offset} was expected`)
     expected = batch.lastOffset(chunk, p) + 1
+  }
+}
+
+/** Checks that the offsets rise within the segment's range, up to the header at the position `end`. The first header must be valid. */
+function checkRising(chunk: Buffer, end: number, { baseOffset, endOffset, path }: Segment): void {
+  const offsets = { from: baseOffset, to: endOffset }
+  for (let p: number | undefined = 0; p !== undefined && p <= end; p = nextHeader(chunk, p)) {
+    const fault = orderFault(chunk, p, offsets)
+    if (fault !== undefined) throw new DamagedLogError(`in ${path}, ${fault}`)
+    offsets.from = batch.lastOffset(chunk, p) + 1
   }
 }
 
