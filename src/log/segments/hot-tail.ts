@@ -13,6 +13,8 @@ import type { WrittenGroup } from './write-queue.ts'
 const CHUNK_OVERHEAD_BYTES = 160
 /** If the cached buffers that a read returns average at most this size, they are copied into one buffer, which is cheaper to send. */
 const SMALL_CHUNK_BYTES = 4096
+/** Small batches are packed into blocks of this size. */
+const BLOCK_BYTES = 8 * 1024
 /** Eviction leaves unused elements in the cache's arrays. They are removed in bulk, once there are at least this many. */
 const COMPACT_FROM = 256
 
@@ -34,6 +36,8 @@ export class HotTailBudget {
   #head = 0
   /** Number of entries in the eviction queue (`#owners`) whose batches are no longer cached. */
   #staleSlots = 0
+  /** The unused rest of the newest block. */
+  #block = EMPTY
 
   /** @param findLimit  returns the limit in bytes. It is slow, so it is not called until the first chunk is added */
   constructor(findLimit: () => number) {
@@ -42,6 +46,19 @@ export class HotTailBudget {
 
   get bytes(): number {
     return this.#bytes
+  }
+
+  /**
+   * Returns the bytes in a buffer that is cheap to keep. Node cuts small buffers from blocks that the whole process shares. A cached one
+   * would keep its block, and what is evicted would depend on all other allocations, so a simulation could not be repeated.
+   */
+  packed(chunk: Buffer): Buffer {
+    const isShared = chunk.length < Buffer.poolSize / 2 && chunk.buffer.byteLength >= Buffer.poolSize
+    if (!isShared) return chunk
+    if (chunk.length > this.#block.length) this.#block = Buffer.allocUnsafeSlow(Math.max(chunk.length, BLOCK_BYTES))
+    const copy = this.#block.subarray(0, chunk.copy(this.#block))
+    this.#block = this.#block.subarray(copy.length)
+    return copy
   }
 
   added(owner: HotTail, { buffer }: Buffer): void {
@@ -158,11 +175,12 @@ export class HotTail {
 
   push({ chunk, bufferRef }: { chunk: Buffer; bufferRef?: BufferRef | undefined }, baseOffset: number, endOffset: number): void {
     if (baseOffset !== this.#endOffset) this.clear()
-    this.#chunks.push(chunk)
+    const kept = bufferRef === undefined ? this.#budget.packed(chunk) : chunk
+    this.#chunks.push(kept)
     this.#bufferRefs.push(bufferRef)
     this.#baseOffsets.push(baseOffset)
     this.#endOffset = endOffset
-    this.#budget.added(this, chunk)
+    this.#budget.added(this, kept)
   }
 
   /** Returns the whole batches from the one that holds `offset` up to the bounds. Call it only when `holds(offset)`. */

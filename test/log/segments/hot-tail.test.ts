@@ -87,3 +87,16 @@ test('chunks that a tail dropped early do not count in the budget', () => {
   expect([slow.tail.holds(0), quick.tail.holds(4999), slow.tail.holds(7)]).toEqual([false, true, true])
   expect(budget.bytes).toBeLessThanOrEqual(100_000)
 })
+
+test('the memory of small batches does not depend on what else the process allocates', () => {
+  const bytesWith = (otherBytes: number) => {
+    const budget = new HotTailBudget(() => 1e9)
+    const tail = new HotTail(budget, { clock: CLOCK, isAwaited: undefined })
+    for (let offset = 0; offset < 200; offset++) {
+      Buffer.allocUnsafe(otherBytes)
+      tail.push({ chunk: Buffer.allocUnsafe(100).fill(0) }, offset, offset + 1)
+    }
+    return budget.bytes
+  }
+  expect(bytesWith(3000)).toBe(bytesWith(0))
+})
