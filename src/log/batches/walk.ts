@@ -121,6 +121,9 @@ export interface FileRange {
   readonly whole: boolean
 }
 
+/** Gets the batch at `p` in the buffer, and its position in the file. Returns whether the walk goes on. */
+export type BatchVisitor = (b: Buffer, p: number, position: number) => boolean
+
 /**
  * Visits the batches of a file in order, until the visitor returns false, a header is invalid, or the range ends inside a batch.
  * @returns the position where the walk stopped. `fault` is set only if it stopped at an invalid or incomplete batch
@@ -128,7 +131,7 @@ export interface FileRange {
 export async function walkFile(
   file: DiskFile,
   range: FileRange,
-  visit: (b: Buffer, p: number, position: number) => boolean,
+  visit: BatchVisitor,
 ): Promise<{ position: number; fault: string | undefined }> {
   let position = range.from
   let chunk: Buffer = EMPTY

@@ -4,7 +4,7 @@
 
 import * as batch from '../../protocol/batch.ts'
 import { openBody, walkRecords } from '../../protocol/records.ts'
-import { readBatch, walkSegment } from '../segments/read-segment.ts'
+import { readBatch, walkInOrder } from '../segments/read-segment.ts'
 import type { Segment } from '../segments/segment.ts'
 
 export interface TimestampedOffset {
@@ -58,7 +58,7 @@ async function maxTimestampWithin(segment: Segment, range: OffsetRange): Promise
   if (segment.baseOffset < range.startOffset) hint = await segment.floor(range.startOffset)
   else max = hint.maxTimestampBefore
   let crossing: { position: number; size: number } | undefined
-  await walkSegment(segment, hint.position, (b, p, position) => {
+  await walkInOrder(segment, hint.position, (b, p, position) => {
     if (batch.lastOffset(b, p) < range.startOffset) return true
     if (batch.lastOffset(b, p) >= range.endOffset) return false
     if (batch.baseOffset(b, p) < range.startOffset) crossing = { position, size: batch.batchSize(b, p) }
@@ -81,7 +81,7 @@ async function firstInSegment(segment: Segment, timestamp: number, range: Offset
   for (let done = false; !done; ) {
     done = true
     let candidate: { position: number; size: number } | undefined
-    await walkSegment(segment, hint, (b, p, position) => {
+    await walkInOrder(segment, hint, (b, p, position) => {
       if (batch.baseOffset(b, p) >= range.endOffset) return false
       if (batch.maxTimestamp(b, p) < timestamp || batch.lastOffset(b, p) < range.startOffset) return true
       candidate = { position, size: batch.batchSize(b, p) }

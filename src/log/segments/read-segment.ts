@@ -7,6 +7,7 @@ import { KAFKA_STORAGE_ERROR, KafkaError } from '../../protocol/errors.ts'
 import type { BufferRef } from '../../util/buffer-pool.ts'
 import {
   type BatchSpan,
+  type BatchVisitor,
   DamagedLogError,
   findWholeBatches,
   headerFault,
@@ -196,11 +197,7 @@ function isWanted(b: Buffer, p: number, o: ReadBounds): boolean {
  * Visits the headers of the segment's written batches from position `hint` on, until the visitor returns false.
  * @throws DamagedLogError
  */
-export async function walkSegment(
-  segment: Segment,
-  hint: number,
-  visit: (b: Buffer, p: number, position: number) => boolean,
-): Promise<void> {
+export async function walkSegment(segment: Segment, hint: number, visit: BatchVisitor): Promise<void> {
   const to = segment.writtenBytes
   if (to === 0) return
   let visited = false
@@ -217,14 +214,39 @@ export async function walkSegment(
 }
 
 /**
+ * Like `walkSegment`, for a caller that trusts the offsets it sees: they must rise, up to the header after the last visited batch.
+ * @throws DamagedLogError, KafkaError KAFKA_STORAGE_ERROR when the segment was truncated meanwhile
+ */
+export async function walkInOrder(segment: Segment, hint: number, visit: BatchVisitor): Promise<void> {
+  const { truncationCount } = segment
+  const offsets = { from: segment.baseOffset, to: segment.endOffset }
+  let isDone = false
+  try {
+    await walkSegment(segment, hint, (b, p, position) => {
+      const fault = orderFault(b, p, offsets)
+      if (fault !== undefined) throw new DamagedLogError(`in ${segment.path}, ${fault}`)
+      if (isDone) return false
+      offsets.from = batch.lastOffset(b, p) + 1
+      isDone = !visit(b, p, position)
+      return true
+    })
+  } catch (error) {
+    throw error instanceof DamagedLogError && segment.truncationCount !== truncationCount ? truncatedDuringRead(segment) : error
+  }
+}
+
+function truncatedDuringRead(segment: Segment): KafkaError {
+  return new KafkaError(KAFKA_STORAGE_ERROR, `${segment.path} was truncated during the read`)
+}
+
+/**
  * Reads one batch and checks its checksum.
  * @throws DamagedLogError, KafkaError KAFKA_STORAGE_ERROR when the segment was truncated meanwhile
  */
 export async function readBatch(segment: Segment, position: number, size: number): Promise<Buffer> {
   const { truncationCount } = segment
   const bytes = await segment.use(file => file.read(position, size))
-  if (segment.truncationCount !== truncationCount)
-    throw new KafkaError(KAFKA_STORAGE_ERROR, `${segment.path} was truncated during the read`)
+  if (segment.truncationCount !== truncationCount) throw truncatedDuringRead(segment)
   if (bytes.length < size)
     throw new DamagedLogError(`${segment.path} ends at byte ${position + bytes.length}, but ${segment.writtenBytes} bytes were written`)
   if (!batch.crcIsValid(bytes, 0)) throw new DamagedLogError(`the batch at offset ${batch.baseOffset(bytes, 0)} has a wrong checksum`)

@@ -75,6 +75,13 @@ test.each(FLIPS.flatMap(flip => [10, 8100, 20_000].map(valueBytes => ({ ...flip,
     }),
 )
 
+test.each(FLIPS)('a lookup by time gets an error, and no flipped offset $where', flip =>
+  withFlip(flip, 10, async lab => {
+    await lab.open({ clean: true })
+    await expect(lab.log.offsetForTimestamp(1000 + flip.offset, END_OFFSET)).rejects.toThrow('cannot be read')
+  }),
+)
+
 test.each(FLIPS.filter(({ offset }) => offset < 16))('compaction stops at a flipped offset $where', flip =>
   withFlip(flip, 10, async lab => {
     await lab.open({ clean: true })
