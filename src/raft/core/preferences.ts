@@ -3,7 +3,7 @@
 //
 // The rules let an election succeed even if saving a vote takes longer than the election timeout:
 // - A node that is still saving its vote, or whose disk has stalled, neither starts an election nor grants a pre-vote.
-// - After saving its vote, a node extends its election timeout, so that the other voters can save theirs.
+// - After saving its vote in an open election, a node extends its election timeout, so that the other voters can save theirs.
 // - A candidate grants no pre-vote while it can still win.
 // - A voter grants no pre-vote while its delayed vote is on its way to the candidate.
 // - A voter whose disk is slow does not become a candidate while another one is saving its vote.
@@ -39,7 +39,8 @@ export function prefersAnother(step: Step, candidateId: number): boolean {
 export function allowForOtherDisks({ state, now }: Step): void {
   const othersMs = Math.min(SLOWER_VOTE.times * (now - state.disk.savingSince), SLOWER_VOTE.mostMs)
   const waitMs = othersMs + (state.votedFor === -1 ? 0 : state.electionTimeoutMs)
-  if (!state.gone.has(state.votedFor)) state.election.dueAt = Math.max(state.election.dueAt, now + waitMs)
+  const isOpen = state.follower.lastLeaderId === -1 && !state.gone.has(state.votedFor)
+  if (isOpen) state.election.dueAt = Math.max(state.election.dueAt, now + waitMs)
   state.preferences.prefersOthersUntil = now + waitMs + state.fetchTimeoutMs
   state.preferences.awaitsResultUntil = now + Math.min(now - state.disk.savingSince, state.fetchTimeoutMs)
 }

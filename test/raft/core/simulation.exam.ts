@@ -26,6 +26,7 @@ describe('a simulated quorum', () => {
     ['a voter was due to restart when the second history began', 7_786_412],
     ['only the last two leaders can win, and the links of the latest have stalled', 7_808_726],
     ['the leader before the stalled one is needed, because a voter has lost its disk', 7_820_512],
+    ['a removed voter saves its vote long after it has lost the elected leader', 1_525_798_830],
   ])('recovers although %s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })
