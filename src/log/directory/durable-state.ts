@@ -175,6 +175,10 @@ export class DurableState {
     return { type: 'put', key: this.#key(KIND.highWatermark), value: Buffer.concat([float64(offset), float64(leaderEpoch)]) }
   }
 
+  setHighWatermark(highWatermark: StoredHighWatermark): Promise<void> {
+    return this.#write([this.putHighWatermark(highWatermark)])
+  }
+
   putReachedEpoch({ epoch, startOffset }: ReachedEpoch): KvOperation {
     return { type: 'put', key: this.#key(KIND.reachedEpoch), value: Buffer.concat([float64(epoch), float64(startOffset)]) }
   }

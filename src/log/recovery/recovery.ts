@@ -415,7 +415,14 @@ class Recovery {
       this.#differsFromCatalog = true
       await this.#truncate(damage, { keepsRest: verdict === 'corrupt' || isDoubtful })
     }
+    if (this.#endOffset < this.#highWatermark) await this.#lowerHighWatermark(this.#endOffset)
     return this.#finish(this.#state.marks.has('damaged') ? 'corrupt' : verdict)
+  }
+
+  /** What is left of the log is still committed. A high watermark beyond its end would be ignored, and a diverged log could replace it. */
+  #lowerHighWatermark(offset: number): Promise<void> {
+    this.#state.highWatermark = { offset, leaderEpoch: this.#epochs.epochAt(offset - 1) }
+    return this.#directory.durable.setHighWatermark(this.#state.highWatermark)
   }
 
   /** Flags the log as damaged. The flag is set in memory first, so that the caller sees it even if a full disk fails the write. */
