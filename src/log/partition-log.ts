@@ -237,7 +237,7 @@ export class PartitionLog {
     return reachedEpochOf(this.#log)
   }
 
-  /** Stores that the records below `startOffset` are all that this epoch began with. Resolves when that is durable. */
+  /** Stores that the records below `startOffset` are all that this epoch began with. If they are ackable, it resolves when that is durable. */
   reachEpoch(reached: ReachedEpoch): Promise<void> {
     return this.#log.shared.reachedEpochs.store(this.#log, reached)
   }

@@ -42,6 +42,7 @@ export function openState(
     replicatedOffset: state.localStartOffset,
     epochs: new LeaderEpochs(recovered.epochs),
     reached: state.reached ?? NO_REACHED_EPOCH,
+    nextReached: undefined,
     epochWrites: { count: 0, hasFailed: false, waiting: [] },
     isCreated: state.marks.has('created'),
     hasGaps: state.marks.has('gaps'),

@@ -30,6 +30,7 @@ export function progressed(log: LogState): void {
   // A checkpoint must wait until the leader epochs are durable, because recovery does not rescan the records below it.
   if (log.epochWrites.count === 0) log.checkpoints.flushed(offset)
   unmarkLoose(log, offset)
+  if (log.nextReached !== undefined) void log.shared.reachedEpochs.store(log, log.nextReached)
   log.listener.progressed()
 }
 

@@ -29,8 +29,14 @@ export class ReachedEpochs {
     this.#meta = meta
   }
 
-  /** Resolves when the epoch is durable. It also resolves if the write fails, which stops the node. */
+  /**
+   * Resolves when the epoch is durable. It also resolves if the write fails, which stops the node.
+   * An epoch whose start is not ackable yet is stored later, and the call resolves at once. Otherwise it would replace the stored epoch,
+   * and after a power cut neither would count.
+   */
   store(log: LogState, reached: ReachedEpoch): Promise<void> {
+    log.nextReached = ackableOffset(log) < reached.startOffset ? reached : undefined
+    if (log.nextReached !== undefined) return Promise.resolve()
     if (log.reached.epoch === reached.epoch && log.reached.startOffset === reached.startOffset) return Promise.resolve()
     this.#next ??= { epochs: new Map(), stored: new Promise<void>(resolve => this.#clock.turn(resolve)).then(() => this.#write()) }
     this.#next.epochs.set(log, reached)

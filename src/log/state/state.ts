@@ -68,6 +68,8 @@ export interface LogState {
   readonly epochWrites: EpochWrites
   /** As stored in the `meta` database (reached-epoch.ts). */
   reached: ReachedEpoch
+  /** The epoch that is stored as soon as its start is ackable. */
+  nextReached: ReachedEpoch | undefined
 
   /** True once the `meta` database records that this log's first segment file was created. */
   isCreated: boolean

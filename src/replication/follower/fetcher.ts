@@ -450,7 +450,7 @@ export class Fetcher {
 
 /** The log keeps the epoch that it has reached, because it keeps all records that were committed before that epoch. */
 async function truncateUncommitted(log: LocalReplica['log'], offset: number): Promise<void> {
-  if (offset < log.logEndOffset) await log.reachEpoch({ epoch: log.reachedEpoch, startOffset: offset })
+  if (offset < log.logEndOffset) await log.reachEpoch({ epoch: log.reachedEpoch, startOffset: Math.min(offset, log.ackableOffset) })
   await log.truncateTo(offset)
 }
 
