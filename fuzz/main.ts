@@ -3,6 +3,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { parseArgs } from 'node:util'
 import { reportCounts } from '../build/counts.ts'
+import { avoidFastCalls } from '../src/env/real/fast-calls.ts'
 import type { SimWorld } from '../src/env/virtual/world.ts'
 import { branchesOf, reached } from './branches.ts'
 import { add, type Sum } from './result.ts'
@@ -71,6 +72,7 @@ function optionText(key: string): string {
   return WITHOUT_VALUE.test(key) ? `--${key}` : `--${key} ${/^[\w,-]+$/.test(value) ? value : `'${value}'`}`
 }
 
+avoidFastCalls()
 const [name = '', ...words] = process.argv.slice(2)
 if (name === 'all') process.exit(await search(words))
 if (process.argv.includes('--help')) {

@@ -2,6 +2,7 @@
 
 /** Tunes V8 for low memory use. V8's flags apply to the whole process. */
 export { stayLean } from '../env/real/collector.ts'
+export { avoidFastCalls } from '../env/real/fast-calls.ts'
 
 /** Loads the modules of a node ahead of time, while its options are not known yet. */
 export async function preloadNode(): Promise<void> {

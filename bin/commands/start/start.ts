@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { writeToStderr } from '../../../src/env/real/own-output.ts'
-import { preloadNode, stayLean } from '../../../src/index/node-process.ts'
+import { avoidFastCalls, preloadNode, stayLean } from '../../../src/index/node-process.ts'
 import type { RunningNode, StartNodeOptions } from '../../../src/index.ts'
 import type { BreakableDoors } from '../../../src/products/local-cluster/breakable.ts'
 import { refuseCluster } from '../../../src/products/local-cluster/cluster-file.ts'
@@ -201,6 +201,7 @@ interface Run {
 async function runNode({ start: options, doors, ready, end }: Run): Promise<void> {
   const { startNode, startNodeBehind } = await import('../../../src/index/start-node.ts')
   stayLean()
+  avoidFastCalls()
   const starting = doors === undefined ? startNode(options) : startNodeBehind(doors.inFrontOf, options, doors.hears)
   const node = await Promise.race([starting, end])
   // Stopped while it was still starting, for example while it read its logs.
