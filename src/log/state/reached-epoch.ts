@@ -6,7 +6,7 @@
 // If broker 2 now returns with a copy from before, only the stored epoch 3 shows that the older record is the committed one.
 import type { Clock, Kv, KvOperation } from '../../env/env.ts'
 import type { ReachedEpoch } from '../directory/durable-state.ts'
-import { ackableOffset, progressed } from './ackable.ts'
+import { ackableOffset } from './ackable.ts'
 import { failLog } from './failure.ts'
 import type { LogState } from './state.ts'
 
@@ -52,7 +52,7 @@ export class ReachedEpochs {
       if (error !== undefined) failLog(log, error)
       else if (log.phase === 'open') {
         log.reached = reached
-        progressed(log)
+        log.listener.progressed()
       }
     }
   }

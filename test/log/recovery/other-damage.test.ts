@@ -76,6 +76,11 @@ test('a log that ends below its stored high watermark says so, and may lack ackn
     await lab.open()
     expect([lab.loose, lab.log.logEndOffset]).toEqual([true, 5])
     expect(said(lab, 'warn')).toEqual([expect.stringContaining('may have lost acknowledged records')])
+    // A node that gives up its history stores an epoch before it registers the flag.
+    await lab.log.reachEpoch({ epoch: 0, startOffset: 1 })
+    await lab.meta.get(Buffer.from('a read waits for the write'))
+    await lab.crash({ power: false })
+    expect(lab.loose).toBe(true)
   }))
 
 test.each([0, 13, 30, 43])('a flipped bit in byte %i of partition.metadata is repaired, and the records stay', at =>
