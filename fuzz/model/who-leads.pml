@@ -6,7 +6,8 @@
  * The property: a replica that begins to serve has all committed records. The one exception is the manual's: a comparison has reached
  * its time limit, and no intact replica has taken part. The run ends there.
  *
- * Left out: the controller's own faults, moves, changes of min.insync.replicas, unclean elections, and liveness.
+ * Left out: the controller's own faults, moves, changes of min.insync.replicas, unclean elections, and liveness. So is `uncommittedOffset`,
+ * by which a log that has all committed records also wins against a longer one.
  */
 #ifndef MIN_ISR
 #define MIN_ISR 2

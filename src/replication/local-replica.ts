@@ -26,6 +26,7 @@ import { assert } from '../util/assert.ts'
 import type { BufferRef } from '../util/buffer-pool.ts'
 import type { Uuid } from '../util/uuid.ts'
 import type { AppendTimes } from './append-times.ts'
+import { NO_REPORT } from './leader/best-log.ts'
 import type { Slowness } from './leader/lag.ts'
 import {
   type BrokerState,
@@ -289,7 +290,7 @@ export class LocalReplica implements FetchSource {
     }
     if (this.#leader === undefined) return
     this.#highWatermark = this.#leader.highWatermark
-    this.takeover.cancel()
+    this.takeover.end()
     this.#leader = undefined
     this.#stopServing()
   }
@@ -441,7 +442,7 @@ export class LocalReplica implements FetchSource {
    */
   offeredBy(brokerId: number): void {
     const brokerEpoch = this.#leader?.followers.get(brokerId)?.registeredEpoch ?? -1
-    this.takeover.comparison?.heard({ brokerId, brokerEpoch }, { fetchOffset: 0, reachedEpoch: -1, recentEpochs: [] })
+    this.takeover.comparison?.heard({ brokerId, brokerEpoch }, { ...NO_REPORT, fetchOffset: 0 })
   }
 
   /** Like `appendRestored`, for batches that another replica hands over. A coordinator on this partition then reloads its state. */

@@ -26,9 +26,10 @@ export const Fetch = api('Fetch', 1, '4-18', {
         partitionMaxBytes: i32,
         replicaDirectoryId: uuid.tag(0, '17+'),
         highWatermark: i64.tag(1, '18+', MAX_I64),
-        /** Only between Ottla's brokers (src/replication/leader/best-log.ts), like `reachedEpoch`. */
+        /** Only between Ottla's brokers (src/replication/leader/best-log.ts), like the two fields after it. */
         recentEpochs: arr({ epoch: i32, startOffset: i64 }).tag(FIRST_OWN_TAG, '17+'),
         reachedEpoch: i32.tag(FIRST_OWN_TAG + 1, '17+', -1),
+        uncommittedOffset: i64.tag(FIRST_OWN_TAG + 2, '17+', -1),
       }),
     }),
     forgottenTopicsData: arr({ topic: str.in('-12'), topicId: uuid.in('13+'), partitions: arr(i32) }).in('7+'),

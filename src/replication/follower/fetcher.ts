@@ -278,6 +278,7 @@ export class Fetcher {
       lastFetchedEpoch,
       recentEpochs,
       reachedEpoch,
+      uncommittedOffset,
       logStartOffset,
     } of positions) {
       const position = {
@@ -287,6 +288,7 @@ export class Fetcher {
         lastFetchedEpoch,
         recentEpochs,
         reachedEpoch,
+        uncommittedOffset,
         logStartOffset,
         partitionMaxBytes: settings.fetchMaxBytes,
       }

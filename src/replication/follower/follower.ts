@@ -30,7 +30,7 @@ import {
 } from '../../protocol/errors.ts'
 import type { ResponseOut } from '../../protocol/schema.ts'
 import type { Uuid } from '../../util/uuid.ts'
-import type { LogReport } from '../leader/best-log.ts'
+import { type LogReport, NO_REPORT } from '../leader/best-log.ts'
 import { type FollowerSettings, keyOf, type PartitionId } from '../replication-world.ts'
 import { mustRenew } from './renewal.ts'
 
@@ -457,7 +457,7 @@ function positionOf(followed: FollowedPartition, request: number): FetchPosition
   followed.firstListedIn ??= request
   followed.lastListedIn = request
   followed.fetchOffset = log.logEndOffset
-  const { recentEpochs = [], reachedEpoch = -1 } = (followed.leaderHighWatermark < 0 && followed.replica.logReport) || {}
+  const { recentEpochs, reachedEpoch, uncommittedOffset } = (followed.leaderHighWatermark < 0 && followed.replica.logReport) || NO_REPORT
   return {
     topicId,
     partition,
@@ -466,6 +466,7 @@ function positionOf(followed: FollowedPartition, request: number): FetchPosition
     lastFetchedEpoch: log.epochs.latestEpoch,
     recentEpochs,
     reachedEpoch,
+    uncommittedOffset,
     logStartOffset: log.logStartOffset,
   }
 }

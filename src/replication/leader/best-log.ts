@@ -20,7 +20,12 @@ export interface LogReport {
   readonly reachedEpoch: number
   /** The log's leader epochs, starting with that of its last committed record. */
   readonly recentEpochs: readonly EpochEntry[]
+  /** No record from this offset on was ever committed. Only the running leader of the epoch before knows that; any other reports -1. */
+  readonly uncommittedOffset: number
 }
+
+/** The values of a fetch that says nothing about its log, beside its offset. */
+export const NO_REPORT: Omit<LogReport, 'fetchOffset'> = { reachedEpoch: -1, recentEpochs: [], uncommittedOffset: -1 }
 
 /** All that an elected replica knows while it compares. */
 export interface Reports {
@@ -55,8 +60,9 @@ export function decideLeader(reports: Reports): Outcome {
   // A log that retention has emptied may know no epoch. The logs that end before it would reuse its offsets.
   const leastOffset = Math.max(0, ...logs.filter(isEmptied).map(({ fetchOffset }) => fetchOffset))
   const best = logs.filter(({ fetchOffset }) => fetchOffset >= leastOffset).reduce((a, b) => (isLater(b, a) ? b : a))
-  // A change of leader costs time, so a log that has all records of the best one is as good.
-  if (contains(own, best)) return { leaderId: state.leader }
+  // A change of leader costs time, so a log that has all committed records of the best one is as good. Otherwise a leader that was replaced
+  // because it could not pass its last records on would get the partition back.
+  if (contains(own, best, best.uncommittedOffset < 0 ? best.fetchOffset : best.uncommittedOffset)) return { leaderId: state.leader }
   return isLive(best.id) ? { leaderId: best.id } : { awaitedIds: [best.id] }
 }
 
@@ -86,9 +92,9 @@ function isEmptied(log: LogReport): boolean {
   return epochAt(log, log.fetchOffset - 1) === undefined
 }
 
-/** True if `a` has all records of `b`. */
-function contains(a: LogReport, b: LogReport): boolean {
-  return a.fetchOffset >= b.fetchOffset && epochAt(a, b.fetchOffset - 1) === epochAt(b, b.fetchOffset - 1)
+/** True if `a` has all records that `b` has below `endOffset`. */
+function contains(a: LogReport, b: LogReport, endOffset: number): boolean {
+  return a.fetchOffset >= endOffset && epochAt(a, endOffset - 1) === epochAt(b, endOffset - 1)
 }
 
 /** False if the report shows that its log lacks a record that `own` has below `endOffset`. */

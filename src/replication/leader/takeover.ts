@@ -14,6 +14,8 @@ export class Takeover {
   readonly #world: ReplicaWorld
   #isDoubted: boolean
   #comparison: LogComparison | undefined
+  /** The last epoch that this replica has served, and the offset from which nothing was committed by its end. */
+  #served: { readonly leaderEpoch: number; readonly uncommittedOffset: number } | undefined
 
   constructor(replica: LocalReplica, world: ReplicaWorld, o: { readonly isDoubted: boolean }) {
     this.#replica = replica
@@ -35,7 +37,9 @@ export class Takeover {
   get report(): LogReport {
     const { epochs, logEndOffset, reachedEpoch } = this.#replica.log
     const first = epochs.epochAt(this.#replica.highWatermark - 1)
-    return { fetchOffset: logEndOffset, reachedEpoch, recentEpochs: epochs.entries.filter(({ epoch }) => epoch >= first) }
+    const recentEpochs = epochs.entries.filter(({ epoch }) => epoch >= first)
+    const uncommittedOffset = this.#served?.leaderEpoch === this.#replica.leaderEpoch - 1 ? this.#served.uncommittedOffset : -1
+    return { fetchOffset: logEndOffset, reachedEpoch, recentEpochs, uncommittedOffset }
   }
 
   /** Call it when the replica has become the leader, also of a further epoch. */
@@ -46,10 +50,12 @@ export class Takeover {
     else this.#serve()
   }
 
-  /** Ends the comparison. The doubt stays. */
-  cancel(): void {
-    this.#comparison?.cancel()
-    this.#comparison = undefined
+  /** Call it just before the replica stops leading. The doubt stays. */
+  end(): void {
+    const { leaderEpoch, highWatermark, epochStartOffset } = this.#replica.leader!
+    // The records from before its epoch may have been committed by an earlier leader.
+    if (this.#comparison === undefined) this.#served = { leaderEpoch, uncommittedOffset: Math.max(highWatermark, epochStartOffset) }
+    this.#endComparison()
   }
 
   endDoubt(): void {
@@ -77,9 +83,14 @@ export class Takeover {
     this.#comparison?.review()
   }
 
+  #endComparison(): void {
+    this.#comparison?.cancel()
+    this.#comparison = undefined
+  }
+
   /** The epoch begins in the log only now. Earlier, it would make a log that lacks records look like the best one. */
   #serve(): void {
-    this.cancel()
+    this.#endComparison()
     this.endDoubt()
     void this.#replica.log.beginEpoch(this.#replica.leaderEpoch)
     this.storeEpoch()

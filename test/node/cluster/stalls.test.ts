@@ -215,6 +215,21 @@ test('a leader that gets no metadata goes on serving a partition that has no bet
     expect(await write()).toBeLessThan(100)
   }))
 
+test('a restarted replica keeps the partition of a leader that cannot pass on its uncommitted records', () =>
+  withScene(SEPARATE, async ({ cluster, ids: [leader, holder, third], write, pass }) => {
+    cluster.kill(third)
+    await write()
+    await pass(1000)
+    cluster.kill(holder, { silent: true })
+    const waiting = write()
+    await pass(5000)
+    cluster.dropLargePackets(leader, [holder, third])
+    const { leaderEpoch } = cluster.partition('orders')!
+    await Promise.all([holder, third].map(id => cluster.start(id)))
+    expect(await waiting).toBeLessThan(20_000)
+    expect(cluster.partition('orders')).toMatchObject({ leader: holder, leaderEpoch: leaderEpoch + 1 })
+  }))
+
 test('one long flush for which no write waits moves nothing', () =>
   withScene({}, async ({ cluster, ids, write, pass, leaderOf }) => {
     const { flushes } = cluster.node(ids[0])

@@ -1,11 +1,14 @@
 import { expect, test } from 'vitest'
 import { decideLeader, hasWon, isElectedUncleanly, type Reports } from '../../../src/replication/leader/best-log.ts'
 
-/** A digit is the epoch of a record, a dot a record whose epoch is not sent. The digit after `+` is a reached epoch without records. */
+/**
+ * A digit is the epoch of a record, a dot a record whose epoch is not sent. The digit after `+` is a reached epoch without records.
+ * The last leader knows that the records after `|` were never committed.
+ */
 function reportOf(log: string) {
-  const [records, reached = -1] = log.split('+') as [string, string?]
+  const [records, reached = -1] = log.replace('|', '').split('+') as [string, string?]
   const recentEpochs = [...records.matchAll(/(\d)\1*/g)].map(run => ({ epoch: Number(run[1]), startOffset: run.index }))
-  return { fetchOffset: records.length, reachedEpoch: Number(reached), recentEpochs }
+  return { fetchOffset: records.length, reachedEpoch: Number(reached), recentEpochs, uncommittedOffset: log.indexOf('|') }
 }
 
 /** Broker 1 is elected. A log of `-` has not been reported. */
@@ -36,6 +39,9 @@ test.each([
   ['an emptied log that knows no epoch', ['44', '...'], 2],
   ['a longer log of an earlier epoch, while it is emptied', ['...+5', '11111'], 1],
   ['a shortened log that it contains, and a complete one of that epoch', ['12', '1+3', '13'], 3],
+  ['the last leader, whose further records were never committed', ['11', '11|11'], 1],
+  ['the last leader, which has committed more', ['1', '11|11'], 2],
+  ['the last leader, which has committed other records', ['12', '13|3'], 2],
   ['no records at all', ['', ''], 1],
 ])('the best log leads if the elected replica meets %s', (_, logs, leaderId) => {
   expect(outcomeOf(logs)).toBe(`${leaderId} leads`)
