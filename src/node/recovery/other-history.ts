@@ -4,6 +4,7 @@
 import { type Config, hasRole } from '../../config/config.ts'
 import type { Env, Kv } from '../../env/env.ts'
 import { applyRecord, emptyImage, type MetadataImage } from '../../metadata/image/image.ts'
+import type { MetadataRecord } from '../../metadata/image/records.ts'
 import { type Release, readRecord } from '../../metadata/image/release.ts'
 import { decodeSnapshot } from '../../metadata/image/snapshot.ts'
 import type { RaftDriver } from '../../raft/driver.ts'
@@ -28,6 +29,8 @@ export interface SplitNote {
   readonly endOffset: number
   /** By `topicId/partition`: the leader epoch at `commonOffset`. Each history has given out the later ones. Empty if that is unknown. */
   readonly leaderEpochs: ReadonlyMap<string, number>
+  /** `topicId/partition` of the replicas that the history which was given up has taken from this node, or deleted. */
+  readonly removed: ReadonlySet<string>
   /** False if the controller may be of a release that cannot raise leader epochs. */
   readonly canRaiseEpochs: boolean
   /** By `topicId/partition`: the logs that a start has begun to cut. They no longer show what the registration must report. */
@@ -41,7 +44,7 @@ export interface Cut {
   readonly isShortened: boolean
 }
 
-type StoredNote = readonly [number, number, [string, number][], boolean, [string, number, boolean][]?]
+type StoredNote = readonly [number, number, [string, number][], boolean, [string, number, boolean][]?, string[]?]
 
 type StoredLog = Pick<LoadedLog, 'snapshot' | 'batches'>
 
@@ -139,6 +142,7 @@ export class HistoryKeeper {
       commonOffset,
       endOffset: earlier?.endOffset ?? endOffset,
       leaderEpochs: new Map(leaderEpochs),
+      removed: new Set([...(earlier?.removed ?? []), ...(common === undefined ? [] : removedAfter(this.#o, log, commonOffset))]),
       canRaiseEpochs: foundBy === 'leader',
       cuts: earlier?.cuts ?? new Map(),
     })
@@ -151,14 +155,15 @@ export async function readSplit(meta: Kv): Promise<SplitNote | undefined> {
   if (bytes === undefined) return undefined
   const unpacked = unpack(bytes, 'note of a split history')
   if (unpacked.type !== SPLIT || unpacked.version !== VERSION) throw newerError('note of a split history', unpacked)
-  const [commonOffset, endOffset, epochs, canRaiseEpochs, cutLogs = []] = unpacked.fields as StoredNote
+  const [commonOffset, endOffset, epochs, canRaiseEpochs, cutLogs = [], removed = []] = unpacked.fields as StoredNote
   const cuts = new Map(cutLogs.map(([key, usedEpoch, isShortened]) => [key, { usedEpoch, isShortened }]))
-  return { commonOffset, endOffset, leaderEpochs: new Map(epochs), canRaiseEpochs, cuts }
+  return { commonOffset, endOffset, leaderEpochs: new Map(epochs), removed: new Set(removed), canRaiseEpochs, cuts }
 }
 
-export function writeSplit(meta: Kv, { commonOffset, endOffset, leaderEpochs, canRaiseEpochs, cuts }: SplitNote): Promise<void> {
+export function writeSplit(meta: Kv, note: SplitNote): Promise<void> {
+  const { commonOffset, endOffset, leaderEpochs, removed, canRaiseEpochs, cuts } = note
   const cutLogs = [...cuts].map(([key, { usedEpoch, isShortened }]) => [key, usedEpoch, isShortened])
-  const value = pack(SPLIT, VERSION, [commonOffset, endOffset, [...leaderEpochs], canRaiseEpochs, cutLogs])
+  const value = pack(SPLIT, VERSION, [commonOffset, endOffset, [...leaderEpochs], canRaiseEpochs, cutLogs, [...removed]])
   return meta.batch([{ type: 'put', key: KEY, value }], { sync: true })
 }
 
@@ -170,9 +175,33 @@ export function forgetSplit(meta: Kv): Promise<void> {
 function imageAt(release: Release, { snapshot, batches }: StoredLog, offset: number): MetadataImage | undefined {
   if (offset < (snapshot?.endOffset ?? 0)) return undefined
   const image = snapshot === undefined ? emptyImage() : decodeSnapshot({ ...snapshot, chunks: snapshot.chunks.filter(isOfImage) }, release)
-  for (const { payloads } of batches.filter(batch => endOf(batch) <= offset))
-    for (const payload of payloads.filter(isOfImage)) applyRecord(image, readRecord(release, payload))
+  for (const record of recordsOf(
+    release,
+    batches.filter(batch => endOf(batch) <= offset),
+  ))
+    applyRecord(image, record)
   return image
+}
+
+/** @param offset  must not lie before the snapshot */
+function removedAfter({ nodeId, release }: KeeperOptions, log: StoredLog, offset: number): string[] {
+  const image = imageAt(release, log, offset)!
+  const records = recordsOf(
+    release,
+    log.batches.filter(batch => endOf(batch) > offset),
+  )
+  return records
+    .flatMap(record => applyRecord(image, record))
+    .flatMap(change => {
+      if (change.type === 'topicDeleted') return change.topic.partitions.map(({ partition }) => `${change.topic.topicId}/${partition}`)
+      if (change.type !== 'partitionChanged') return []
+      const { topic, partition, previous } = change
+      return previous?.replicas.includes(nodeId) && !partition.replicas.includes(nodeId) ? [`${topic.topicId}/${partition.partition}`] : []
+    })
+}
+
+function recordsOf(release: Release, batches: StoredLog['batches']): MetadataRecord[] {
+  return batches.flatMap(({ payloads }) => payloads.filter(isOfImage).map(payload => readRecord(release, payload)))
 }
 
 function isOfImage(payload: Uint8Array): boolean {

@@ -97,7 +97,7 @@ async function reconcile(
 ): Promise<Pick<SplitNote, 'cuts'> & Pick<ReconciledLogs, 'registered'>> {
   const { member, replicas, lifetime, meta } = o
   // The other history has deleted these logs, and this one may still count on their records.
-  const deleted = new Set(found.filter(each => each.verdict === 'new' && split.leaderEpochs.has(keyOf(each))).map(keyOf))
+  const deleted = new Set(found.filter(each => each.verdict === 'new' && split.removed.has(keyOf(each))).map(keyOf))
   const damaged = new Set([...deleted, ...found.filter(({ verdict, loose }) => loose || verdict === 'corrupt').map(keyOf)])
   const tails = replicas.all().map(replica => {
     return { replica, commonEpoch: split.leaderEpochs.get(keyOf(replica)) ?? -1, isDamaged: damaged.has(keyOf(replica)) }

@@ -462,3 +462,12 @@ testSeries(['stop', 'kill', 'power cut'] as const)('nodes without an old copy ra
     expect([...shop.logged('history'), ...shop.logged('old copy')]).toEqual([])
   }),
 )
+
+test('the only replica of a partition that never had records leads again after it has given up its history', () =>
+  withShop({ nodes: 3 }, async shop => {
+    await shop.withClient(kafka => kafka.admin().createTopics([{ name: 'empty', assignments: [[3]] }]))
+    await shop.pause(1000)
+    await split(shop)
+    await start(shop, 3)
+    await shop.cluster.until('it leads', () => shop.logged(GAVE_UP).length > 0 && shop.cluster.partition('empty')!.leader === 3, 60_000)
+  }))
