@@ -68,6 +68,26 @@ test.each([
   },
 )
 
+test('a new group that begins at the end has committed that position when its function first runs', async () => {
+  await play(adapter, async ({ kafka, producer, consumer }) => {
+    const [writer, reader, watcher] = [await producer(), await consumer(), kafka.admin()]
+    await watcher.connect()
+    await writer.send({ topic: 'orders', messages: [toFirst('before the group')] })
+    await reader.subscribe({ topic: 'orders' })
+    const fetched = event(reader, reader.events.FETCH)
+    const offsets: unknown[] = []
+    await reader.run({
+      eachMessage: async () => void offsets.push(...(await watcher.fetchOffsets({ groupId: 'group', topics: ['orders'] }))),
+    })
+    await fetched
+    await writer.send({ topic: 'orders', messages: [toFirst('first')] })
+    await expect
+      .poll(() => offsets)
+      .toEqual([{ topic: 'orders', partitions: expect.arrayContaining([{ partition: 0, offset: '1', metadata: null }]) }])
+    await watcher.disconnect()
+  })
+})
+
 test('the function for records may stop its own consumer', async () => {
   const seen: string[] = []
   await play(adapter, async ({ producer, consumer }) => {

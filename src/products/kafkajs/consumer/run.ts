@@ -308,6 +308,13 @@ export class Run {
   async #process(work: Work, fetchedOffset: number): Promise<void> {
     const { batch, target } = work
     const { events, config, ownCalls } = this.#options
+    // If the process ends in the program's function, the next one must not begin at the new end.
+    if (this.#isAutoCommitting && this.#progress.unsavedPosition(target) !== undefined) {
+      await this.#committing
+      this.#commitSoon()
+      await this.#committing
+      if (work.interruption !== undefined) return
+    }
     const startedAtMs = this.#now
     const payload = {
       ...target,
