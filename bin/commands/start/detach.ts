@@ -1,12 +1,12 @@
 // `ottla start --detach`: runs the same command in a process without a terminal, and passes on what it prints until it serves.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { appendFileSync, closeSync, existsSync, fstatSync, openSync, readSync, rmdirSync, rmSync } from 'node:fs'
+import { appendFileSync, closeSync, existsSync, fstatSync, openSync, readSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { DEFAULT_DIRECTORY, makeDirectory, namesIn } from '../../../src/products/local-cluster/cluster-file.ts'
 import { isRunning, serveControl } from '../../../src/products/local-cluster/control.ts'
 import { logFile, readDetached, writeDetached } from '../../../src/products/local-cluster/detached-files.ts'
-import { FAILED } from '../terminal/failure.ts'
+import { FAILED, UsageError } from '../terminal/failure.ts'
 import { pasted, print, printJson, remark } from '../terminal/output.ts'
 import { requestStop } from '../terminal/signals.ts'
 import { forAllNodes } from './by-node.ts'
@@ -18,6 +18,8 @@ const SERVES = '\0'
 const SLOW_START_MS = 10_000
 
 export async function detach(typed: StartOptions): Promise<void> {
+  if (typed.config !== undefined && isPipe(typed.config))
+    throw new UsageError(`--config ${typed.config} can be read only once, and --detach reads it twice. Save the settings in a file.`)
   // The other process makes the remarks.
   const given = await givenSettings({ ...typed, set: forAllNodes(typed.set), isQuiet: true })
   const directory = resolve(dataDirectory(withEnvironment(typed, given).data, given.config))
@@ -56,6 +58,11 @@ export async function leaveStarter(directory: string): Promise<void> {
   writeDetached(directory, { pid: process.pid, controlPort: port, token })
   process.stdin.off('end', stopWithStarter).destroy()
   process.stdout.write(SERVES)
+}
+
+function isPipe(path: string): boolean {
+  const found = existsSync(path) ? statSync(path) : undefined
+  return path === '/dev/stdin' || found?.isFIFO() === true || found?.isSocket() === true
 }
 
 function stopWithStarter(): void {

@@ -1,5 +1,5 @@
 // `ottla start --detach`, `ottla stop` and `ottla node add` with real processes. Needs `npm run build`, which `npm run exams` runs first.
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -85,6 +85,14 @@ test('a start that fails has its message and its exit code, and leaves nothing b
   expect(await here(...DETACH)).toMatchObject({ code: 1, err: expect.stringContaining("holds files that are not Ottla's") })
   expect(readdirSync(data)).toEqual(['letter.txt'])
   expect((await ottla([...DETACH, '--data', join(data, 'letter.txt')])).err).toContain('is a file, not a directory')
+})
+
+test('settings from a pipe are refused, because the process in the background would not get them', async () => {
+  const pipe = join(folder, 'settings')
+  execFileSync('mkfifo', [pipe])
+  for (const path of [pipe, '/dev/stdin'])
+    expect(await here(...DETACH, '--config', path)).toMatchObject({ code: 2, err: expect.stringContaining('can be read only once') })
+  expect(existsSync(data)).toBe(false)
 })
 
 test('a node that does not serve yet ends with the command that has started it', async () => {
