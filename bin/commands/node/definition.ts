@@ -25,7 +25,7 @@ export function addNode(ottla: Command): void {
     )
     .addHelpText('after', HELP)
   local(node.command('list'))
-    .description('List the nodes with their state and their faults.')
+    .description('List the nodes with their state and, for `ottla start -n`, their faults.')
     .action(async (_, command) => (await import('./node.ts')).list(command))
   for (const [action, description] of OF_PROCESSES) {
     local(node.command(`${action} <id...>`))

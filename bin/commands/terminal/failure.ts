@@ -44,16 +44,17 @@ interface Explained {
   readonly exitCode: number
 }
 
+const SIZE_ADVICE =
+  "A record must fit both --max-request-bytes and the topic's limit. To raise that: ottla config set --topic NAME max.message.bytes=BYTES"
+
 /** Advice for errors that brokers return, by Kafka's name of the error. */
 const ADVICE: Readonly<Record<string, string>> = {
   TOPIC_ALREADY_EXISTS: 'Choose another name, add --if-not-exists, or see the existing topic: ottla topic describe NAME',
   UNKNOWN_TOPIC_OR_PARTITION: 'To list the topics: ottla topic list. To create it: ottla topic create NAME',
   INVALID_PARTITIONS: 'To see the partition count: ottla topic describe NAME. It can only be raised.',
   INVALID_REPLICATION_FACTOR: 'There cannot be more replicas than brokers. Leave the factor out to use the default.',
-  MESSAGE_TOO_LARGE:
-    'Raise the limit of the topic: ottla config set --topic NAME max.message.bytes=BYTES, and raise --max-request-bytes of this command.',
-  RECORD_TOO_LARGE:
-    'Raise the limit of the topic: ottla config set --topic NAME max.message.bytes=BYTES, and raise --max-request-bytes of this command.',
+  MESSAGE_TOO_LARGE: SIZE_ADVICE,
+  RECORD_TOO_LARGE: SIZE_ADVICE,
   INVALID_REPLICA_ASSIGNMENT: 'To list the brokers: ottla cluster status. Each can have at most one replica of a partition.',
   REASSIGNMENT_IN_PROGRESS: "The topic's partitions are being moved. To see the progress: ottla partition reassign --verify",
   BROKER_ID_NOT_REGISTERED: 'To list the brokers: ottla cluster status',
