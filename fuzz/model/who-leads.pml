@@ -4,10 +4,9 @@
  * return with damage that it reports. Each disk is harmed once, and only while another replica that has acknowledged the committed records is intact.
  *
  * The property: a replica that begins to serve has all committed records. The one exception is the manual's: a comparison has reached
- * its time limit, and no intact replica has taken part. The run ends there.
+ * its time limit, and no intact replica has taken part. The run ends there. Rule 4 of best-log.ts ends such a limit too, and is left out.
  *
- * Left out: the controller's own faults, moves, changes of min.insync.replicas, unclean elections, and liveness. So is `uncommittedOffset`,
- * by which a log that has all committed records also wins against a longer one.
+ * Left out: the controller's own faults, moves, changes of min.insync.replicas, unclean elections, and liveness.
  */
 #ifndef MIN_ISR
 #define MIN_ISR 2

@@ -290,7 +290,7 @@ export class LocalReplica implements FetchSource {
     }
     if (this.#leader === undefined) return
     this.#highWatermark = this.#leader.highWatermark
-    this.takeover.end()
+    this.takeover.cancel()
     this.#leader = undefined
     this.#stopServing()
   }

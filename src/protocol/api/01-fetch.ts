@@ -29,7 +29,7 @@ export const Fetch = api('Fetch', 1, '4-18', {
         /** Only between Ottla's brokers (src/replication/leader/best-log.ts), like the two fields after it. */
         recentEpochs: arr({ epoch: i32, startOffset: i64 }).tag(FIRST_OWN_TAG, '17+'),
         reachedEpoch: i32.tag(FIRST_OWN_TAG + 1, '17+', -1),
-        uncommittedOffset: i64.tag(FIRST_OWN_TAG + 2, '17+', -1),
+        committedOffset: i64.tag(FIRST_OWN_TAG + 2, '17+', -1),
       }),
     }),
     forgottenTopicsData: arr({ topic: str.in('-12'), topicId: uuid.in('13+'), partitions: arr(i32) }).in('7+'),

@@ -278,7 +278,7 @@ export class Fetcher {
       lastFetchedEpoch,
       recentEpochs,
       reachedEpoch,
-      uncommittedOffset,
+      committedOffset,
       logStartOffset,
     } of positions) {
       const position = {
@@ -288,7 +288,7 @@ export class Fetcher {
         lastFetchedEpoch,
         recentEpochs,
         reachedEpoch,
-        uncommittedOffset,
+        committedOffset,
         logStartOffset,
         partitionMaxBytes: settings.fetchMaxBytes,
       }

@@ -457,7 +457,7 @@ function positionOf(followed: FollowedPartition, request: number): FetchPosition
   followed.firstListedIn ??= request
   followed.lastListedIn = request
   followed.fetchOffset = log.logEndOffset
-  const { recentEpochs, reachedEpoch, uncommittedOffset } = (followed.leaderHighWatermark < 0 && followed.replica.logReport) || NO_REPORT
+  const { recentEpochs, reachedEpoch, committedOffset } = (followed.leaderHighWatermark < 0 && followed.replica.logReport) || NO_REPORT
   return {
     topicId,
     partition,
@@ -466,7 +466,7 @@ function positionOf(followed: FollowedPartition, request: number): FetchPosition
     lastFetchedEpoch: log.epochs.latestEpoch,
     recentEpochs,
     reachedEpoch,
-    uncommittedOffset,
+    committedOffset,
     logStartOffset: log.logStartOffset,
   }
 }

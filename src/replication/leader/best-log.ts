@@ -5,6 +5,8 @@
 // 2. It waits for the report of a second holder. If there is none, it waits for all replicas that run, and also for
 //    those that are down if damage has left it alone.
 // 3. The best log leads: the latest epoch (src/log/state/reached-epoch.ts), then the highest end offset.
+// 4. A better log whose broker cannot commit is replaced before this replica has caught up. After MOST_HANDOVERS such rounds, this replica
+//    keeps the partition, unless it lacks records that the better log knows to be committed.
 //
 // Example: brokers 1 and 2 have committed offsets 0 to 9, and 3 is out of sync. All three stop. Broker 1 returns from a backup with 0 to
 // 5, and is elected. The report of 3 does not end the wait. That of 2 does, and 2 leads.
@@ -13,6 +15,8 @@
 import type { EpochEntry } from '../../log/state/epochs.ts'
 import type { PartitionImage } from '../../metadata/image/image.ts'
 
+export const MOST_HANDOVERS = 5
+
 /** A replica's log, as its first fetch in a leader epoch describes it. */
 export interface LogReport {
   readonly fetchOffset: number
@@ -20,12 +24,12 @@ export interface LogReport {
   readonly reachedEpoch: number
   /** The log's leader epochs, starting with that of its last committed record. */
   readonly recentEpochs: readonly EpochEntry[]
-  /** No record from this offset on was ever committed. Only the running leader of the epoch before knows that; any other reports -1. */
-  readonly uncommittedOffset: number
+  /** The replica's high watermark; -1 if it runs release 0.6.0. */
+  readonly committedOffset: number
 }
 
 /** The values of a fetch that says nothing about its log, beside its offset. */
-export const NO_REPORT: Omit<LogReport, 'fetchOffset'> = { reachedEpoch: -1, recentEpochs: [], uncommittedOffset: -1 }
+export const NO_REPORT: Omit<LogReport, 'fetchOffset'> = { reachedEpoch: -1, recentEpochs: [], committedOffset: -1 }
 
 /** All that an elected replica knows while it compares. */
 export interface Reports {
@@ -40,14 +44,16 @@ export interface Reports {
   readonly awaitsAbsent: boolean
   /** True once the time limit has passed. The replicas that run and have reported then decide. */
   readonly isLate: boolean
+  /** The number of comparisons that this replica has lost since it became doubted. */
+  readonly handoverCount: number
   readonly isLive: (brokerId: number) => boolean
 }
 
-/** If there are holders among `awaitedIds`, one of them is enough. */
-export type Outcome = { readonly leaderId: number } | { readonly awaitedIds: readonly number[] }
+/** If there are holders among `awaitedIds`, one of them is enough. `passedId` has a better log, and loses by rule 4. */
+export type Outcome = { readonly leaderId: number; readonly passedId?: number } | { readonly awaitedIds: readonly number[] }
 
 export function decideLeader(reports: Reports): Outcome {
-  const { state, own, others, awaitsAbsent, isLate, isLive } = reports
+  const { state, own, others, awaitsAbsent, isLate, handoverCount, isLive } = reports
   const followers = state.replicas.filter(id => id !== state.leader)
   const heard = followers.filter(id => others.has(id) && (!isLate || isLive(id)))
   const holders = followers.filter(id => isHolder(id, state))
@@ -60,9 +66,9 @@ export function decideLeader(reports: Reports): Outcome {
   // A log that retention has emptied may know no epoch. The logs that end before it would reuse its offsets.
   const leastOffset = Math.max(0, ...logs.filter(isEmptied).map(({ fetchOffset }) => fetchOffset))
   const best = logs.filter(({ fetchOffset }) => fetchOffset >= leastOffset).reduce((a, b) => (isLater(b, a) ? b : a))
-  // A change of leader costs time, so a log that has all committed records of the best one is as good. Otherwise a leader that was replaced
-  // because it could not pass its last records on would get the partition back.
-  if (contains(own, best, best.uncommittedOffset < 0 ? best.fetchOffset : best.uncommittedOffset)) return { leaderId: state.leader }
+  // A change of leader costs time, so a log that has all records of the best one is as good.
+  if (contains(own, best)) return { leaderId: state.leader }
+  if (handoverCount >= MOST_HANDOVERS && hasCommitted(own, best, best.committedOffset)) return { leaderId: state.leader, passedId: best.id }
   return isLive(best.id) ? { leaderId: best.id } : { awaitedIds: [best.id] }
 }
 
@@ -92,15 +98,15 @@ function isEmptied(log: LogReport): boolean {
   return epochAt(log, log.fetchOffset - 1) === undefined
 }
 
-/** True if `a` has all records that `b` has below `endOffset`. */
-function contains(a: LogReport, b: LogReport, endOffset: number): boolean {
-  return a.fetchOffset >= endOffset && epochAt(a, endOffset - 1) === epochAt(b, endOffset - 1)
+/** True if `a` has all records of `b`. */
+function contains(a: LogReport, b: LogReport): boolean {
+  return a.fetchOffset >= b.fetchOffset && epochAt(a, b.fetchOffset - 1) === epochAt(b, b.fetchOffset - 1)
 }
 
-/** False if the report shows that its log lacks a record that `own` has below `endOffset`. */
-function hasCommitted(report: LogReport, own: LogReport, endOffset: number): boolean {
-  const [theirs, ours] = [epochAt(report, endOffset - 1), epochAt(own, endOffset - 1)]
-  return report.fetchOffset >= endOffset && (theirs === undefined || ours === undefined || theirs === ours)
+/** False if the reports show that `a` lacks a record that `b` has below `endOffset`. */
+function hasCommitted(a: LogReport, b: LogReport, endOffset: number): boolean {
+  const [ofA, ofB] = [epochAt(a, endOffset - 1), epochAt(b, endOffset - 1)]
+  return a.fetchOffset >= endOffset && (ofA === undefined || ofB === undefined || ofA === ofB)
 }
 
 /** Undefined if the report's epochs begin later. */

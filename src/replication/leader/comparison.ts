@@ -3,14 +3,18 @@
 import type { Timer } from '../../env/env.ts'
 import type { LocalReplica, ReplicaWorld } from '../local-replica.ts'
 import type { IsrMember } from '../replication-world.ts'
-import { decideLeader, type LogReport, type Reports } from './best-log.ts'
+import { decideLeader, type LogReport, MOST_HANDOVERS, type Reports } from './best-log.ts'
 
 /** The longest time that a doubted leader waits for reports. */
 export const COMPARISON_MS = 10_000
+/** A replica that has handed the partition over, and is elected again, first waits this long. So all its handovers take COMPARISON_MS. */
+const PAUSE_MS = COMPARISON_MS / MOST_HANDOVERS
 
-export interface ComparisonOptions extends Pick<Reports, 'highWatermark' | 'awaitsAbsent'> {
+export interface ComparisonOptions extends Pick<Reports, 'highWatermark' | 'awaitsAbsent' | 'handoverCount'> {
   /** Called if this replica has the best log. */
   readonly won: () => void
+  /** Called when it asks the controller for a handover. */
+  readonly lost: () => void
 }
 
 export class LogComparison {
@@ -20,14 +24,20 @@ export class LogComparison {
   readonly #world: ReplicaWorld
   readonly #o: ComparisonOptions
   readonly #reports = new Map<number, { readonly brokerEpoch: number; readonly report: LogReport }>()
-  /** Undefined once the comparison has ended. */
+  readonly #pause: Timer | undefined
+  /** Undefined during the pause, and once the comparison has ended. */
   #timer: Timer | undefined
 
   constructor(replica: LocalReplica, world: ReplicaWorld, o: ComparisonOptions) {
     this.#replica = replica
     this.#world = world
     this.#o = o
-    this.#wait()
+    if (o.handoverCount === 0) this.#wait()
+    else
+      this.#pause = world.clock.setTimer(PAUSE_MS, () => {
+        this.#wait()
+        this.review()
+      })
   }
 
   heard({ brokerId, brokerEpoch }: IsrMember, report: LogReport): void {
@@ -55,8 +65,11 @@ export class LogComparison {
     const { logger } = this.#world
     const effect = 'if the leader is an old copy of its data directory, their newer records are set aside when they return'
     if (isLate) logger.log('warn', 'stopped waiting for other logs', { topic, partition, awaitedIds: this.awaitedIds, effect })
+    if (outcome.passedId !== undefined)
+      logger.log('warn', 'stopped handing a partition to a broker that cannot commit', { topic, partition, nodeId: outcome.passedId })
     if (outcome.leaderId === state.leader) this.#o.won()
     else {
+      this.#o.lost()
       const brokerId = outcome.leaderId
       this.awaitedIds = [brokerId]
       logger.log('info', 'handed a partition to a better log', { topic, partition, successorId: brokerId })
@@ -67,6 +80,7 @@ export class LogComparison {
   }
 
   cancel(): void {
+    this.#pause?.cancel()
     this.#timer?.cancel()
     this.#timer = undefined
   }

@@ -13,9 +13,8 @@ export class Takeover {
   readonly #replica: LocalReplica
   readonly #world: ReplicaWorld
   #isDoubted: boolean
+  #handoverCount = 0
   #comparison: LogComparison | undefined
-  /** The last epoch that this replica has served, and the offset from which nothing was committed by its end. */
-  #served: { readonly leaderEpoch: number; readonly uncommittedOffset: number } | undefined
 
   constructor(replica: LocalReplica, world: ReplicaWorld, o: { readonly isDoubted: boolean }) {
     this.#replica = replica
@@ -35,11 +34,10 @@ export class Takeover {
 
   /** The description of this replica's log for a comparison, here or on another broker. */
   get report(): LogReport {
-    const { epochs, logEndOffset, reachedEpoch } = this.#replica.log
-    const first = epochs.epochAt(this.#replica.highWatermark - 1)
-    const recentEpochs = epochs.entries.filter(({ epoch }) => epoch >= first)
-    const uncommittedOffset = this.#served?.leaderEpoch === this.#replica.leaderEpoch - 1 ? this.#served.uncommittedOffset : -1
-    return { fetchOffset: logEndOffset, reachedEpoch, recentEpochs, uncommittedOffset }
+    const { log, highWatermark: committedOffset } = this.#replica
+    const first = log.epochs.epochAt(committedOffset - 1)
+    const recentEpochs = log.epochs.entries.filter(({ epoch }) => epoch >= first)
+    return { fetchOffset: log.logEndOffset, reachedEpoch: log.reachedEpoch, recentEpochs, committedOffset }
   }
 
   /** Call it when the replica has become the leader, also of a further epoch. */
@@ -50,16 +48,15 @@ export class Takeover {
     else this.#serve()
   }
 
-  /** Call it just before the replica stops leading. The doubt stays. */
-  end(): void {
-    const { leaderEpoch, highWatermark, epochStartOffset } = this.#replica.leader!
-    // The records from before its epoch may have been committed by an earlier leader.
-    if (this.#comparison === undefined) this.#served = { leaderEpoch, uncommittedOffset: Math.max(highWatermark, epochStartOffset) }
-    this.#endComparison()
+  /** Ends the comparison. The doubt stays. */
+  cancel(): void {
+    this.#comparison?.cancel()
+    this.#comparison = undefined
   }
 
   endDoubt(): void {
     this.#isDoubted = false
+    this.#handoverCount = 0
     this.#replica.log.markUncompared(false)
   }
 
@@ -78,19 +75,20 @@ export class Takeover {
     if (unclean !== undefined) log.markUncompared(true)
     const highWatermark = unclean === undefined ? this.#replica.highWatermark : 0
     this.#comparison?.cancel()
-    this.#comparison = new LogComparison(this.#replica, this.#world, { highWatermark, awaitsAbsent, won: () => this.#serve() })
+    this.#comparison = new LogComparison(this.#replica, this.#world, {
+      highWatermark,
+      awaitsAbsent,
+      handoverCount: this.#handoverCount,
+      won: () => this.#serve(),
+      lost: () => this.#handoverCount++,
+    })
     this.#replica.announceRole()
     this.#comparison?.review()
   }
 
-  #endComparison(): void {
-    this.#comparison?.cancel()
-    this.#comparison = undefined
-  }
-
   /** The epoch begins in the log only now. Earlier, it would make a log that lacks records look like the best one. */
   #serve(): void {
-    this.#endComparison()
+    this.cancel()
     this.endDoubt()
     void this.#replica.log.beginEpoch(this.#replica.leaderEpoch)
     this.storeEpoch()

@@ -215,20 +215,34 @@ test('a leader that gets no metadata goes on serving a partition that has no bet
     expect(await write()).toBeLessThan(100)
   }))
 
-test('a restarted replica keeps the partition of a leader that cannot pass on its uncommitted records', () =>
-  withScene(SEPARATE, async ({ cluster, ids: [leader, holder, third], write, pass }) => {
-    cluster.kill(third)
-    await write()
-    await pass(1000)
-    cluster.kill(holder, { silent: true })
-    const waiting = write()
-    await pass(5000)
-    cluster.dropLargePackets(leader, [holder, third])
-    const { leaderEpoch } = cluster.partition('orders')!
-    await Promise.all([holder, third].map(id => cluster.start(id)))
-    expect(await waiting).toBeLessThan(20_000)
-    expect(cluster.partition('orders')).toMatchObject({ leader: holder, leaderEpoch: leaderEpoch + 1 })
-  }))
+test.each([
+  ['dropLargePackets', false],
+  ['dropLargePackets', true],
+  ['hangDisk', true],
+] as const)(
+  'a restarted replica keeps the partition of a leader that cannot pass its last record on (%s, restarted: %s)',
+  (fault, restarts) =>
+    withScene(SEPARATE, async ({ cluster, ids: [leader, holder, third], write, pass }) => {
+      cluster.kill(third)
+      await write()
+      await pass(1000)
+      cluster.kill(holder, { silent: true })
+      const waiting = write()
+      await pass(5000)
+      if (restarts) {
+        await cluster.stop(leader)
+        await cluster.start(leader)
+        await pass(12_000)
+      }
+      if (fault === 'hangDisk') cluster.hangDisk(leader, { path: '.log' })
+      else cluster.dropLargePackets(leader, [holder, third])
+      const [{ leaderEpoch }, faultMs] = [cluster.partition('orders')!, cluster.world.now]
+      await Promise.all([holder, third].map(id => cluster.start(id)))
+      await waiting
+      expect(cluster.world.now - faultMs).toBeLessThan(30_000)
+      expect(cluster.partition('orders')!.leaderEpoch - leaderEpoch).toBeLessThan(15)
+    }),
+)
 
 test('one long flush for which no write waits moves nothing', () =>
   withScene({}, async ({ cluster, ids, write, pass, leaderOf }) => {

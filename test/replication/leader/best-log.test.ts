@@ -3,12 +3,12 @@ import { decideLeader, hasWon, isElectedUncleanly, type Reports } from '../../..
 
 /**
  * A digit is the epoch of a record, a dot a record whose epoch is not sent. The digit after `+` is a reached epoch without records.
- * The last leader knows that the records after `|` were never committed.
+ * `|` is the high watermark.
  */
 function reportOf(log: string) {
   const [records, reached = -1] = log.replace('|', '').split('+') as [string, string?]
   const recentEpochs = [...records.matchAll(/(\d)\1*/g)].map(run => ({ epoch: Number(run[1]), startOffset: run.index }))
-  return { fetchOffset: records.length, reachedEpoch: Number(reached), recentEpochs, uncommittedOffset: log.indexOf('|') }
+  return { fetchOffset: records.length, reachedEpoch: Number(reached), recentEpochs, committedOffset: log.indexOf('|') }
 }
 
 /** Broker 1 is elected. A log of `-` has not been reported. */
@@ -20,6 +20,7 @@ function outcomeOf(logs: string[], { elr = [], down = [], ...o }: Partial<Report
     highWatermark: 0,
     awaitsAbsent: true,
     isLate: false,
+    handoverCount: 0,
     isLive: id => !down.includes(id),
     ...o,
   })
@@ -39,15 +40,16 @@ test.each([
   ['an emptied log that knows no epoch', ['44', '...'], 2],
   ['a longer log of an earlier epoch, while it is emptied', ['...+5', '11111'], 1],
   ['a shortened log that it contains, and a complete one of that epoch', ['12', '1+3', '13'], 3],
-  ['the last leader, whose further records were never committed', ['11', '11|11'], 1],
-  ['the last leader, which has committed more', ['1', '11|11'], 2],
-  ['the last leader, which has committed other records', ['12', '13|3'], 2],
   ['no records at all', ['', ''], 1],
 ])('the best log leads if the elected replica meets %s', (_, logs, leaderId) => {
   expect(outcomeOf(logs)).toBe(`${leaderId} leads`)
 })
 
 test.each([
+  ['a better log gets the partition again', ['11', '11|11'], { elr: [2], handoverCount: 4 }, '2 leads'],
+  ['it does not get it for ever', ['11', '11|11'], { elr: [2], handoverCount: 5 }, '1 leads'],
+  ['it does if it has committed more', ['1', '11|11'], { elr: [2], handoverCount: 5 }, '2 leads'],
+  ['it does if it has committed other records', ['12', '13|3'], { elr: [2], handoverCount: 5 }, '2 leads'],
   ['a holder waits for a second one', ['1', '-', '1'], { elr: [2] }, 'waits for 2'],
   ['it waits also if that one is down', ['1', '-', '1'], { elr: [2], down: [2], awaitsAbsent: false }, 'waits for 2'],
   ['one of two other holders is enough', ['1', '-', '11'], { elr: [2, 3] }, '3 leads'],

@@ -14,8 +14,8 @@ export const WHO_LEADS: readonly Mutant[] = [
   {
     name: 'who leads: a leader that is fenced during its comparison forgets its doubt',
     file: 'src/replication/local-replica.ts',
-    text: '    this.takeover.end()\n',
-    replacement: '    this.takeover.end()\n    this.takeover.endDoubt()\n',
+    text: '    this.takeover.cancel()\n',
+    replacement: '    this.takeover.cancel()\n    this.takeover.endDoubt()\n',
     caughtBy: SCRIPTS,
   },
   {
