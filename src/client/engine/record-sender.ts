@@ -186,7 +186,7 @@ export class RecordSender {
     session.doubt()
     this.#step({ type: 'abandon', failure: { code: TRANSACTION_ABORTABLE, message: 'the transaction was aborted', recordErrors: [] } })
     const deadline = session.stepDeadline()
-    await transaction.finished().catch(() => undefined)
+    await transaction.finished().catch(error => error instanceof KafkaError && session.noteFailure(error.code))
     if (!session.endRaisesEpoch) {
       // A request that arrives after the end would begin another transaction.
       await within(this.#cluster.env.clock, deadline.leftMs + LAST_ATTEMPT_MS, Promise.allSettled(this.#requests))

@@ -223,8 +223,12 @@ function end(it: Transaction, request: Extract<TransactionRequest, { type: 'end'
   return raisesEpoch ? raise(it, to, at) : changeTo({ ...to, clientVersion: 0 })
 }
 
-/** The request has the epoch before the last end of a transaction. Its sender did not get the answer. */
+/**
+ * The request has the epoch before the last end of a transaction. Its sender did not get the answer.
+ * Difference from Kafka: that end must have raised the epoch. Otherwise it was a successor's, and the sender would get that one's epoch.
+ */
 function isOfLastEpoch(it: Transaction, { producerId, producerEpoch }: Sender): boolean {
+  if (it.clientVersion < 2) return false
   if (producerId === it.producerId) return producerEpoch + 1 === it.producerEpoch
   return producerId === it.previousProducerId && producerEpoch === LAST_CLIENT_EPOCH && it.producerEpoch === 0
 }

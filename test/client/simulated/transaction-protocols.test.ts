@@ -2,9 +2,10 @@
 import { describe, expect, test } from 'vitest'
 import { type Hooks, Kafka } from '../../../src/client/kafka.ts'
 import { sleep } from '../../../src/env/env.ts'
+import { InitProducerId } from '../../../src/protocol/api/22-init-producer-id.ts'
 import { EndTxn } from '../../../src/protocol/api/26-end-txn.ts'
 import { TxnOffsetCommit } from '../../../src/protocol/api/28-txn-offset-commit.ts'
-import { KafkaError, NETWORK_EXCEPTION, NOT_COORDINATOR } from '../../../src/protocol/errors.ts'
+import { KafkaError, NETWORK_EXCEPTION, NONE, NOT_COORDINATOR, PRODUCER_FENCED } from '../../../src/protocol/errors.ts'
 import { type Scene, withNode } from '../../node/test-node.ts'
 import { checkLateCase, LATE_CASES } from '../late-transactions.ts'
 
@@ -118,3 +119,36 @@ test('a producer goes on when the level rises, and changes the protocol under a 
     expect(sent()).toEqual(['InitProducerId', ...REQUESTS[2]!])
     await kafka.close()
   }, atLevel(1)))
+
+test('a producer goes on after a commit whose response was lost, although its coordinator has restarted since', () =>
+  withNode(async scene => {
+    let isLost = false
+    const rewriter: Hooks['rewriter'] = {
+      request: () => undefined,
+      response: api => (isLost && api === EndTxn ? Promise.reject(new KafkaError(NETWORK_EXCEPTION)) : undefined),
+    }
+    const { kafka, copy } = await openProducer(scene, { rewriter })
+    isLost = true
+    await expect(copy()).rejects.toThrow('may have been committed')
+    isLost = false
+    await scene.restart('cleanly')
+    await copy()
+    await kafka.close()
+  }, atLevel(2)))
+
+test("a fenced producer does not take its successor's epoch from the response to its abort", () =>
+  withNode(async scene => {
+    let successor: { readonly producerId: unknown; readonly producerEpoch: number } | undefined
+    // As Kafka responds if the successor has the older protocol, and has aborted a transaction.
+    const rewriter: Hooks['rewriter'] = {
+      request: () => undefined,
+      response: (api, body) =>
+        successor && api === EndTxn ? Promise.resolve({ ...(body as object), errorCode: NONE, ...successor }) : undefined,
+    }
+    const { kafka, copy } = await openProducer(scene, { rewriter })
+    const request = { transactionalId: 't', transactionTimeoutMs: 60_000 }
+    const { producerId, producerEpoch } = await (await scene.connect()).ask(InitProducerId, 4, request)
+    successor = { producerId, producerEpoch }
+    for (let i = 0; i < 2; i++) await expect(copy()).rejects.toMatchObject({ code: PRODUCER_FENCED })
+    await kafka.close()
+  }, atLevel(2)))

@@ -88,6 +88,11 @@ interface Epoch {
   readonly unanswered: Map<object, number>
   /** True after a failure: the next transaction needs another epoch. */
   isDoubtful: boolean
+  /**
+   * True if a successor has taken the transactional id. Kafka can take this producer's abort for a repetition of the successor's, and
+   * responds with that one's epoch. Only InitProducerId tells them apart.
+   */
+  isTaken: boolean
 }
 
 interface OpenTransaction {
@@ -102,6 +107,8 @@ interface OpenTransaction {
   offsetsStored: Promise<void>
   /** Set while the coordinator may know of the transaction: the time after which it aborts the transaction by itself. */
   lifetime: Deadline | undefined
+  /** True if its commit has failed, and may have been stored. */
+  mayBeCommitted: boolean
 }
 
 interface RequestOptions<A extends Api> {
@@ -169,6 +176,7 @@ export class TransactionSession {
       pinnedOffsets: new Map(),
       offsetsStored: Promise.resolve(),
       lifetime: undefined,
+      mayBeCommitted: false,
     }
     return isNew ? epoch.identity : undefined
   }
@@ -184,10 +192,12 @@ export class TransactionSession {
   /** Takes a new epoch. If that fails, the next transaction tries it again. */
   async #renew(protocol: Protocol, deadline: Deadline): Promise<void> {
     // Kafka fences a producer that asks for a new epoch while its transaction is open. A refusal shows that none is open.
-    if (this.#transaction?.lifetime !== undefined) {
-      await this.#end(this.#transaction, false, deadline).catch(error => {
-        if (!(error instanceof KafkaError) || error.retriable) throw error
-      })
+    const last = this.#transaction
+    if (last?.lifetime !== undefined) {
+      const refused = await this.#end(last, false, deadline).catch(refusalCode)
+      // The commit was stored, and has raised the epoch. A coordinator that has restarted since tells the new one only to a repetition.
+      if (refused === INVALID_TXN_STATE && last.mayBeCommitted && last.epoch.protocol === KIP_890)
+        await this.#end(last, true, deadline).catch(refusalCode)
     }
     // After a long time without use, the coordinator may have forgotten this identity. It then gives a new one, but refuses if another
     // producer has taken the transactional id since. A request without an identity would fence that producer.
@@ -200,6 +210,12 @@ export class TransactionSession {
   /** The next transaction begins under another epoch. */
   doubt(): void {
     this.#transaction!.epoch.isDoubtful = true
+  }
+
+  /** Call it with the error of a request of the transaction. Before the transaction can have timed out, only a successor fences it. */
+  noteFailure(errorCode: number): void {
+    const { epoch, lifetime } = this.#transaction ?? {}
+    if (FENCED.has(errorCode) && lifetime !== undefined && lifetime.leftMs > 0) epoch!.isTaken = true
   }
 
   /** Makes partitions part of the transaction. Must be settled before records are sent to them. */
@@ -330,11 +346,12 @@ export class TransactionSession {
     try {
       const response = await this.#ask(EndTxn, request, { deadline, epoch, version: epoch.protocol.endTxn, errorOf: errorOfEnd })
       transaction.lifetime = undefined
-      if (response.producerEpoch >= 0) this.#epoch = newEpoch(response, epoch.protocol)
+      if (response.producerEpoch >= 0 && !epoch.isTaken) this.#epoch = newEpoch(response, epoch.protocol)
     } catch (error) {
       // The transaction may still be open, and the next one must not become a part of it.
       epoch.isDoubtful = true
       if (!committed || !(mayBeStored || epoch.unanswered.has(request)) || !(error instanceof KafkaError)) throw error
+      transaction.mayBeCommitted = true
       throw new KafkaError(error.code, `the transaction may have been committed: ${error.message}`, { cause: error })
     }
   }
@@ -353,6 +370,7 @@ export class TransactionSession {
       const errorCode = options.errorOf(response)
       if (errorCode === NONE) return response
       if (epoch !== undefined && !isRetriable(errorCode)) epoch.isDoubtful = true
+      this.noteFailure(errorCode)
       throw FENCED.has(errorCode) ? this.fenced() : refusal(errorCode, `transactional id '${this.transactionalId}'`, null)
     }
     try {
@@ -369,7 +387,13 @@ export class TransactionSession {
 }
 
 function newEpoch({ producerId, producerEpoch }: Identity, protocol: Protocol): Epoch {
-  return { identity: { producerId, producerEpoch }, protocol, unanswered: new Map(), isDoubtful: false }
+  return { identity: { producerId, producerEpoch }, protocol, unanswered: new Map(), isDoubtful: false, isTaken: false }
+}
+
+/** Returns the code of a final refusal, and throws any other error. */
+function refusalCode(error: unknown): number {
+  if (!(error instanceof KafkaError) || error.retriable) throw error
+  return error.code
 }
 
 function countUnanswered(epoch: Epoch | undefined, request: object, change: 1 | -1): void {
