@@ -28,6 +28,9 @@ const BATCHES: readonly [string, readonly number[], () => Buffer][] = [
   ['another value', OTHER, () => first([FIRST, { ...SECOND, value: text('owt') }])],
   ['another key', OTHER, () => first([{ ...FIRST, key: text('c') }, SECOND])],
   ['another header', OTHER, () => first([{ ...FIRST, headers: [{ key: 'h', value: text('2') }] }, SECOND])],
+  ['a header once more', DUPLICATE, () => first([{ ...FIRST, headers: [...FIRST.headers, { key: 'h', value: text('2') }] }, SECOND])],
+  ['a further header', OTHER, () => first([{ ...FIRST, headers: [...FIRST.headers, { key: 'i', value: text('1') }] }, SECOND])],
+  ['a first header', OTHER, () => first([FIRST, { ...SECOND, headers: FIRST.headers }])],
   ['a header less', OTHER, () => first([{ ...FIRST, headers: [] }, SECOND])],
   ['no value', OTHER, () => first([FIRST, { ...SECOND, value: null }])],
   ['another order', OTHER, () => first([SECOND, FIRST], { codec: CODEC_LZ4 })],
@@ -145,4 +148,15 @@ test('the comparisons of one request decompress no more than its validation may'
     const request = { acks: -1, timeoutMs: 10_000, topicData: [{ name: 't', partitionData: [retry, retry] }] }
     const { responses } = await client.ask(Produce, 9, request)
     expect(responses[0]!.partitionResponses.map(({ errorCode }) => errorCode)).toEqual([NONE, REQUEST_TIMED_OUT])
+  }))
+
+test('a retry is compared also if the topic has compressed its batches to a thousandth', () =>
+  withNode(async ({ connect }) => {
+    const client = await connect()
+    await createTopic(client, 't', { configs: { 'compression.type': 'gzip' } })
+    const retry = { index: 0, records: first([{ value: Buffer.alloc(900_000) }]) }
+    await send(client, retry.records)
+    const request = { acks: -1, timeoutMs: 10_000, topicData: [{ name: 't', partitionData: Array(12).fill(retry) }] }
+    const { responses } = await client.ask(Produce, 9, request)
+    expect(responses[0]!.partitionResponses.map(({ errorCode }) => errorCode)).toEqual(Array(12).fill(NONE))
   }))

@@ -4,6 +4,7 @@
 // sequence 5 to its next record, "b". Kafka compares only the numbers, so it acknowledges "b" as a duplicate, and "b" is lost.
 //
 // - Keys, values and headers are compared. Timestamps and compression are not, because clients and the topic's settings change them.
+// - A retry may repeat header keys at its end, because sarama 1.46 runs its interceptors again.
 // - Records that compaction or retention has removed cannot be compared, and count as equal.
 // - A batch of an aborted transaction has no retry. The same records in the producer's next transaction are a new write.
 import * as batch from '../../protocol/batch.ts'
@@ -24,7 +25,7 @@ interface ReadableLog {
   abortedWithin(range: ReadRange): readonly AbortedTransaction[] | Promise<readonly AbortedTransaction[]>
 }
 
-/** The decompression budgets for the comparisons of one request. Each side gets as much as the request's validation does. */
+/** The decompression budgets for the comparisons of one request. The sent side gets as much as the request's validation does. */
 export interface ComparisonBudget {
   readonly sent: UnpackBudget
   readonly stored: UnpackBudget
@@ -46,9 +47,11 @@ export async function isRetryOf(log: ReadableLog, sent: Buffer, baseOffset: numb
   const [stored] = chunks
   try {
     if (stored === undefined || batch.recordCount(stored, 0) === 0 || batch.crc(stored, 0) === batch.crc(sent, 0)) return true
-    return withRecords(stored, log.config, budget.stored, kept =>
-      withRecords(sent, log.config, budget.sent, given => holdsAll(given, kept)),
-    )
+    return withRecords(sent, log.config, budget.sent, given => {
+      // The topic may compress far better than the producer did.
+      budget.stored.leftBytes += given.sizeBytes
+      return withRecords(stored, log.config, budget.stored, kept => holdsAll(given, kept))
+    })
   } catch (error) {
     // The stored batch was valid, and its checksum still is. So a batch with damaged records is another one.
     if (error instanceof ProtocolError || (error instanceof KafkaError && error.code === INVALID_RECORD)) return false
@@ -58,13 +61,16 @@ export async function isRetryOf(log: ReadableLog, sent: Buffer, baseOffset: numb
   }
 }
 
-type Records = Pick<OpenBatch, 'bytes' | 'walk'>
+interface Records extends Pick<OpenBatch, 'bytes' | 'walk'> {
+  readonly sizeBytes: number
+}
 
 function withRecords(b: Buffer, config: LogConfig, budget: UnpackBudget, use: (records: Records) => boolean): boolean {
   const body = unpack(b, config, budget)
   if ('ok' in body) throw new KafkaError(body.errorCode, body.errorMessage)
   try {
-    return use({ bytes: body.bytes, walk: new RecordWalk(body.bytes, body.start, body.end, batch.recordCount(b, 0)) })
+    const { bytes, start, end } = body
+    return use({ bytes, sizeBytes: end - start, walk: new RecordWalk(bytes, start, end, batch.recordCount(b, 0)) })
   } finally {
     doneWith(batch.codecOf(b, 0), body.bytes)
   }
@@ -75,8 +81,21 @@ function holdsAll(sent: Records, stored: Records): boolean {
   while (stored.walk.next()) {
     while (sent.walk.index < stored.walk.offsetDelta) if (!sent.walk.next()) return false
     const [a, b] = [sent.walk, stored.walk]
-    // With equal sizes, the bytes from the key to the record's end hold the key, the value and the headers.
-    if (a.keySize !== b.keySize || sent.bytes.compare(stored.bytes, b.keyStart, b.end, a.keyStart, a.end) !== 0) return false
+    const isEqual = (aStart: number, aEnd: number, bStart: number, bEnd: number) =>
+      sent.bytes.compare(stored.bytes, bStart, bEnd, aStart, aEnd) === 0
+    if (a.keySize !== b.keySize || a.valueSize !== b.valueSize) return false
+    if (!isEqual(a.keyStart, valueEnd(a), b.keyStart, valueEnd(b))) return false
+    if (!isEqual(a.headersStart, Math.min(a.end, a.headersStart + b.end - b.headersStart), b.headersStart, b.end)) return false
+    if (a.headerCount > b.headerCount && !repeatsHeaderKeys(a, b)) return false
   }
   return true
+}
+
+function valueEnd({ valueStart, valueSize }: RecordWalk): number {
+  return valueStart + Math.max(valueSize, 0)
+}
+
+function repeatsHeaderKeys(sent: RecordWalk, stored: RecordWalk): boolean {
+  const keys = new Set(stored.headers().map(({ key }) => key))
+  return sent.headers().every(({ key }) => keys.has(key))
 }
