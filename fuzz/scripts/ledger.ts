@@ -179,7 +179,9 @@ export class Ledger {
       const before = partition.state
       const election = electionBetween(before, state)
       if (election !== undefined) this.elections.add(election)
-      const isOutsider = leader !== -1 && leader !== before.leader && ![...before.isr, ...before.elr].includes(leader)
+      // A leader that is fenced in the commit that elects it shows only in the ELR.
+      const elected = leader === -1 ? state.elr : [leader]
+      const isOutsider = elected.length > 0 && elected.every(id => ![...before.isr, ...before.elr].includes(id))
       partition.isElectedUncleanly ||= isOutsider && this.allowsUnclean
       partition.state = state
       // If min.insync.replicas has risen in the same commit, the ISRs may have met the old value.

@@ -83,6 +83,7 @@ describe('a loss or an outage that the manual allows is counted under its senten
     [['onlyHolder'], 'apart minIsr=1: write; copy 1; write; kill 3; kill 2; kill 1; restore 1; start 1; write'],
     [['onlyHolder'], 'apart: begin; copy 2; kill 3; commit @2; delete; minisr; torn 1; begin; kill 2; restore 2'],
     [['unclean'], 'apart: write; kill 3; write; kill 2; kill 1; start 3; unclean; minisr; write'],
+    [['unclean'], 'apart minIsr=1 unclean=1 seed=1056169611: write; blip 3 +0; write; copy 2 @4; blackout; start 3'],
     [['twoCopies'], 'apart: write; copy 1; copy 2; write; kill 3; kill 2; kill 1; restore 1; restore 2; start 1; start 2; write'],
     [['noController', 'lastCopy'], 'together: write; kill 3; write; kill 2; kill 1; wipe 1; wipe 2'],
     [['noController'], 'together: write; copy 1; copy 2; write; stop 1; stop 2; stop 3; restore 1; restore 2; start 3'],
