@@ -152,3 +152,19 @@ test("a fenced producer does not take its successor's epoch from the response to
     for (let i = 0; i < 2; i++) await expect(copy()).rejects.toMatchObject({ code: PRODUCER_FENCED })
     await kafka.close()
   }, atLevel(2)))
+
+test('a producer whose transaction has timed out goes on, although its coordinator has restarted since', () =>
+  withNode(async scene => {
+    const { kafka } = await openProducer(scene)
+    const producer = kafka.producer({ transactionalId: 'slow', transactionTimeoutMs: 6000 })
+    const write = (pauseMs: number) =>
+      producer.transaction(async tx => {
+        await tx.send({ topic: 't', value: 'a' })
+        await sleep(scene.env.clock, pauseMs)
+        await tx.send({ topic: 't', value: 'b' })
+      })
+    await expect(write(9000)).rejects.toMatchObject({ code: PRODUCER_FENCED })
+    await scene.restart('cleanly')
+    await write(0)
+    await kafka.close()
+  }, atLevel(2)))

@@ -215,7 +215,7 @@ export class TransactionSession {
   /** Call it with the error of a request of the transaction. Before the transaction can have timed out, only a successor fences it. */
   noteFailure(errorCode: number): void {
     const { epoch, lifetime } = this.#transaction ?? {}
-    if (FENCED.has(errorCode) && lifetime !== undefined && lifetime.leftMs > 0) epoch!.isTaken = true
+    if (FENCED.has(errorCode) && lifetime !== undefined && lifetime.elapsedMs < this.#settings.transactionTimeoutMs) epoch!.isTaken = true
   }
 
   /** Makes partitions part of the transaction. Must be settled before records are sent to them. */
