@@ -6,7 +6,7 @@
 //    those that are down if damage has left it alone.
 // 3. The best log leads: the latest epoch (src/log/state/reached-epoch.ts), then the highest end offset.
 // 4. A better log whose broker cannot commit is replaced before this replica has caught up. After MOST_HANDOVERS such rounds, this replica
-//    keeps the partition, unless it lacks records that the better log knows to be committed.
+//    keeps the partition, unless it lacks records that another log knows to be committed.
 //
 // Example: brokers 1 and 2 have committed offsets 0 to 9, and 3 is out of sync. All three stop. Broker 1 returns from a backup with 0 to
 // 5, and is elected. The report of 3 does not end the wait. That of 2 does, and 2 leads.
@@ -68,7 +68,8 @@ export function decideLeader(reports: Reports): Outcome {
   const best = logs.filter(({ fetchOffset }) => fetchOffset >= leastOffset).reduce((a, b) => (isLater(b, a) ? b : a))
   // A change of leader costs time, so a log that has all records of the best one is as good.
   if (contains(own, best)) return { leaderId: state.leader }
-  if (handoverCount >= MOST_HANDOVERS && hasCommitted(own, best, best.committedOffset)) return { leaderId: state.leader, passedId: best.id }
+  const hasAllKnown = logs.every(log => hasCommitted(own, log, log.committedOffset))
+  if (handoverCount >= MOST_HANDOVERS && hasAllKnown) return { leaderId: state.leader, passedId: best.id }
   return isLive(best.id) ? { leaderId: best.id } : { awaitedIds: [best.id] }
 }
 

@@ -50,6 +50,7 @@ test.each([
   ['it does not get it for ever', ['11', '11|11'], { elr: [2], handoverCount: 5 }, '1 leads'],
   ['it does if it has committed more', ['1', '11|11'], { elr: [2], handoverCount: 5 }, '2 leads'],
   ['it does if it has committed other records', ['12', '13|3'], { elr: [2], handoverCount: 5 }, '2 leads'],
+  ['it does if a third log has committed more', ['1', '1|11', '11|'], { elr: [2, 3], handoverCount: 5 }, '2 leads'],
   ['a holder waits for a second one', ['1', '-', '1'], { elr: [2] }, 'waits for 2'],
   ['it waits also if that one is down', ['1', '-', '1'], { elr: [2], down: [2], awaitsAbsent: false }, 'waits for 2'],
   ['one of two other holders is enough', ['1', '-', '11'], { elr: [2, 3] }, '3 leads'],
