@@ -310,7 +310,9 @@ export class Copier {
       led.copiedAnewTo = undefined
       return repair
     }
-    if (led.replica.log.config.cleanupPolicy.includes('compact') && isWorthCopyingAnew(archived, log, nowMs))
+    const { config, removals } = led.replica.log
+    const expiry = { removedTo: removals.endOffset, deleteRetentionMs: config.deleteRetentionMs }
+    if (config.cleanupPolicy.includes('compact') && isWorthCopyingAnew(archived, log, nowMs, expiry))
       led.copiedAnewTo ??= archived.logStartOffset
     const from = Math.max(led.copiedAnewTo ?? Number.POSITIVE_INFINITY, archived.logStartOffset)
     const anew = from < segmentsEndOf(archived) ? closedSegmentFrom(log, from, highWatermark) : undefined

@@ -139,12 +139,26 @@ export function closedSegmentFrom({ segments }: LedLog, baseOffset: number, maxE
   return closed === undefined || closed.endOffset > maxEndOffset ? undefined : { kind: 'segment', baseOffset, endOffset: closed.endOffset }
 }
 
-/** Returns whether compaction has removed so much, or so long ago, that the segments of the log are copied anew. */
-export function isWorthCopyingAnew(archived: ArchivedPartition, log: LedLog, nowMs: number): boolean {
+/** What is known of the tombstones and transaction markers that compaction has removed from a log. */
+export interface Expiry {
+  /** The log lacks some below this offset. */
+  readonly removedTo: number
+  readonly deleteRetentionMs: number
+}
+
+/**
+ * Returns whether compaction has removed so much, or so long ago, that the segments of the log are copied anew.
+ * They are also copied anew if the archive may have missed a tombstone or a marker, because it was away for longer than these are kept. It
+ * would otherwise keep the deleted value, or the aborted records.
+ */
+export function isWorthCopyingAnew(archived: ArchivedPartition, log: LedLog, nowMs: number, expiry: Expiry): boolean {
   // A segment of an earlier leader may reach into the open one here. Copying anew would not replace it.
   const copies = segmentsOf(archived).filter(copy => copy.endOffset <= (log.segments.at(-1)?.baseOffset ?? 0))
   const endOffset = copies.at(-1)?.endOffset ?? 0
   const localBytes = log.segments.reduce((sum, segment) => sum + (segment.baseOffset < endOffset ? segment.sizeBytes : 0), 0)
   const isOld = copies.some(({ copiedAtMs }) => nowMs - copiedAtMs > MAX_UNCOMPACTED_MS)
-  return sizeOf(copies) > (isOld ? localBytes : 2 * localBytes + MIB)
+  const mayHaveMissed = copies.some(
+    (copy, i) => i > 0 && copy.baseOffset < expiry.removedTo && copy.copiedAtMs - copies[i - 1]!.copiedAtMs >= expiry.deleteRetentionMs,
+  )
+  return sizeOf(copies) > (isOld || mayHaveMissed ? localBytes : 2 * localBytes + MIB)
 }

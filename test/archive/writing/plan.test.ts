@@ -88,7 +88,9 @@ test.each([
   ['not when nothing was removed', 'segment 0-300', 300, 8 * 86_400_000, false],
   ['not for a segment that reaches into the open one', 'segment 0-320', 2 * MIB, 0, false],
 ])('a compacted log is copied anew %s', (_, listed, sizeBytes, nowMs, expected) => {
-  expect(isWorthCopyingAnew(grown(ID, [{ ...extents(listed)[0]!, sizeBytes }]), LOG, nowMs)).toBe(expected)
+  expect(
+    isWorthCopyingAnew(grown(ID, [{ ...extents(listed)[0]!, sizeBytes }]), LOG, nowMs, { removedTo: 0, deleteRetentionMs: 1000 }),
+  ).toBe(expected)
 })
 
 test('a tail takes the small backlogs, and at most 256 MiB', () => {
