@@ -72,6 +72,8 @@ export class ClusterRun {
     const startedAt = clock.wallTime()
     const struck: Caused[] = []
     for (const fault of schedule) {
+      // On a slow machine, restarts take longer than planned. Then only the kinds that are missing lengthen the run.
+      if (clock.wallTime() > startedAt + durationMs && struck.some(each => each.fault === fault.fault)) continue
       const atMs = Math.max(fault.atMs, (struck.at(-1)?.overMs ?? -LEAST_REST_MS) + LEAST_REST_MS)
       await sleep(clock, Math.max(0, startedAt + atMs - clock.wallTime()))
       struck.push(...(await this.#strike(fault, startedAt)))

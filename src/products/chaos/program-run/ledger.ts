@@ -6,7 +6,7 @@ import type { Offsets } from './offsets.ts'
 import type { Course } from './profile.ts'
 import { shrunkStores } from './stores.ts'
 import type { Output, RunSettings, Traffic } from './subject.ts'
-import { placeNameOf, type Sent, type Tally, tallyOf } from './tally.ts'
+import { insertInOrder, placeNameOf, type Sent, type Tally, tallyOf } from './tally.ts'
 
 export interface LedgerOptions {
   readonly nowMs: () => number
@@ -52,7 +52,7 @@ export class Ledger {
   }
 
   addInput(input: Sent): void {
-    this.#inputs.push(input)
+    insertInOrder(this.#inputs, input)
   }
 
   /** @param read  all outputs that existed at `readMs` */

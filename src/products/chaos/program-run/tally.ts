@@ -45,6 +45,17 @@ export function tallyOf(inputs: readonly Sent[], outputs: readonly Output[], pla
   return { inputs, outputs, placeOf, byId: grouped(outputs, ({ id }) => id) }
 }
 
+/** Adds an input before those of its partition with higher offsets. After a retry, writes can be acknowledged out of order. */
+export function insertInOrder(inputs: Sent[], input: Sent): void {
+  let at = inputs.length
+  for (let i = at - 1; i >= 0 && input.place !== undefined; i--) {
+    if (partitionOf(inputs[i]!) !== partitionOf(input)) continue
+    if (inputs[i]!.place!.offset < input.place.offset) break
+    at = i
+  }
+  inputs.splice(at, 0, input)
+}
+
 /** Names the partition of an input or output. All that have none, from `--feed` or `--check`, count as one. */
 export function partitionOf({ place }: { readonly place?: { readonly topic: string; readonly partition: number } | undefined }): string {
   return place === undefined ? '' : `${place.topic}-${place.partition}`
