@@ -139,7 +139,7 @@ export function closedSegmentFrom({ segments }: LedLog, baseOffset: number, maxE
   return closed === undefined || closed.endOffset > maxEndOffset ? undefined : { kind: 'segment', baseOffset, endOffset: closed.endOffset }
 }
 
-/** What is known of the tombstones and transaction markers that compaction has removed from a log. */
+/** Describes the tombstones and transaction markers that compaction has removed from a log. */
 export interface Expiry {
   /** The log lacks some below this offset. */
   readonly removedTo: number

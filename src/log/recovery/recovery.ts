@@ -419,7 +419,7 @@ class Recovery {
     return this.#finish(this.#state.marks.has('damaged') ? 'corrupt' : verdict)
   }
 
-  /** What is left of the log is still committed. A high watermark beyond its end would be ignored, and a diverged log could replace it. */
+  /** The remaining records are still committed. A high watermark beyond them would be ignored, and a diverged log could replace them. */
   #lowerHighWatermark(offset: number): Promise<void> {
     this.#state.highWatermark = { offset, leaderEpoch: this.#epochs.epochAt(offset - 1) }
     return this.#directory.durable.setHighWatermark(this.#state.highWatermark)
