@@ -5,8 +5,8 @@
 // 2. It waits for the report of a second holder. If there is none, it waits for all replicas that run, and also for
 //    those that are down if damage has left it alone.
 // 3. The best log leads: the latest epoch (src/log/state/reached-epoch.ts), then the highest end offset.
-// 4. A better log whose broker cannot commit is replaced before this replica has caught up. After MOST_HANDOVERS such rounds, this replica
-//    keeps the partition, unless it lacks records that another log knows to be committed.
+// 4. A better log whose broker cannot commit is replaced before this replica has caught up. After MOST_HANDOVERS such rounds it counts
+//    as absent, unless a log knows that this replica lacks committed records, or the partition needs that broker for its minimum ISR.
 //
 // Example: brokers 1 and 2 have committed offsets 0 to 9, and 3 is out of sync. All three stop. Broker 1 returns from a backup with 0 to
 // 5, and is elected. The report of 3 does not end the wait. That of 2 does, and 2 leads.
@@ -46,6 +46,8 @@ export interface Reports {
   readonly isLate: boolean
   /** The number of comparisons that this replica has lost since it became doubted. */
   readonly handoverCount: number
+  /** The effective min.insync.replicas. */
+  readonly minIsr: number
   readonly isLive: (brokerId: number) => boolean
 }
 
@@ -53,7 +55,7 @@ export interface Reports {
 export type Outcome = { readonly leaderId: number; readonly passedId?: number } | { readonly awaitedIds: readonly number[] }
 
 export function decideLeader(reports: Reports): Outcome {
-  const { state, own, others, awaitsAbsent, isLate, handoverCount, isLive } = reports
+  const { state, own, others, awaitsAbsent, isLate, handoverCount, minIsr, isLive } = reports
   const followers = state.replicas.filter(id => id !== state.leader)
   const heard = followers.filter(id => others.has(id) && (!isLate || isLive(id)))
   const holders = followers.filter(id => isHolder(id, state))
@@ -69,7 +71,8 @@ export function decideLeader(reports: Reports): Outcome {
   // A change of leader costs time, so a log that has all records of the best one is as good.
   if (contains(own, best)) return { leaderId: state.leader }
   const hasAllKnown = logs.every(log => hasCommitted(own, log, log.committedOffset))
-  if (handoverCount >= MOST_HANDOVERS && hasAllKnown) return { leaderId: state.leader, passedId: best.id }
+  const canCommitWithout = state.replicas.filter(id => id !== best.id && isLive(id)).length >= minIsr
+  if (handoverCount >= MOST_HANDOVERS && hasAllKnown && canCommitWithout) return { leaderId: state.leader, passedId: best.id }
   return isLive(best.id) ? { leaderId: best.id } : { awaitedIds: [best.id] }
 }
 

@@ -78,6 +78,7 @@ export class Takeover {
     this.#comparison = new LogComparison(this.#replica, this.#world, {
       highWatermark,
       awaitsAbsent,
+      minIsr,
       handoverCount: this.#handoverCount,
       won: () => this.#serve(),
       lost: () => this.#handoverCount++,

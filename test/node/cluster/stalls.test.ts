@@ -244,6 +244,29 @@ test.each([
     }),
 )
 
+test.each(['dropLargePackets', 'hangDisk'])('an old copy does not replace a leader that cannot pass on a committed record (%s)', fault =>
+  withScene(SEPARATE, async ({ cluster, ids: [leader, holder, third], write, pass }) => {
+    const { storage } = cluster.world.host(hostOf(holder))
+    cluster.kill(third)
+    await write()
+    await pass(3000)
+    const backup = storage.copyFolder('/data')
+    await write()
+    cluster.kill(holder, { silent: true })
+    await cluster.stop(leader)
+    await cluster.start(leader)
+    await pass(12_000)
+    if (fault === 'hangDisk') cluster.hangDisk(leader, { path: '.log' })
+    else cluster.dropLargePackets(leader, [holder, third])
+    storage.putFolder('/restored', backup)
+    await Promise.all([cluster.startWith(holder, cluster.propertiesOf(holder), '/restored'), cluster.start(third)])
+    await pass(60_000)
+    cluster.heal()
+    cluster.healDisk(leader)
+    expect(await cluster.kafka.producer().send({ topic: 'orders', partition: 0, value: 'fourth' })).toMatchObject({ offset: 3 })
+  }),
+)
+
 test('one long flush for which no write waits moves nothing', () =>
   withScene({}, async ({ cluster, ids, write, pass, leaderOf }) => {
     const { flushes } = cluster.node(ids[0])

@@ -21,6 +21,7 @@ function outcomeOf(logs: string[], { elr = [], down = [], ...o }: Partial<Report
     awaitsAbsent: true,
     isLate: false,
     handoverCount: 0,
+    minIsr: 1,
     isLive: id => !down.includes(id),
     ...o,
   })
@@ -51,6 +52,9 @@ test.each([
   ['it does if it has committed more', ['1', '11|11'], { elr: [2], handoverCount: 5 }, '2 leads'],
   ['it does if it has committed other records', ['12', '13|3'], { elr: [2], handoverCount: 5 }, '2 leads'],
   ['it does if a third log has committed more', ['1', '1|11', '11|'], { elr: [2, 3], handoverCount: 5 }, '2 leads'],
+  ['it does if no write can succeed without it', ['11', '11|11'], { elr: [2], handoverCount: 5, minIsr: 2 }, '2 leads'],
+  ['it does if its stand-in is down', ['11', '11|11', '-'], { elr: [2], down: [3], handoverCount: 5, minIsr: 2 }, '2 leads'],
+  ['it does not if a third replica can stand in', ['11', '11|11', '1'], { elr: [2], handoverCount: 5, minIsr: 2 }, '1 leads'],
   ['a holder waits for a second one', ['1', '-', '1'], { elr: [2] }, 'waits for 2'],
   ['it waits also if that one is down', ['1', '-', '1'], { elr: [2], down: [2], awaitsAbsent: false }, 'waits for 2'],
   ['one of two other holders is enough', ['1', '-', '11'], { elr: [2, 3] }, '3 leads'],
