@@ -45,13 +45,15 @@ export const GO_SUITES: readonly Suite[] = [
     install: fromGo('github.com/segmentio/kafka-go', '. sasl'),
     start: `${WITH_SASL} ${AUTO_CREATE} ${NO_DELAY} ${AUTHORIZER} -X message.max.bytes=200000000
       --user adminplain:admin-secret --user adminscram256:admin-secret-256 --user adminscram512:admin-secret-512`,
-    // TestReaderConsumerGroup panics in its own code with Kafka too, which ends the run.
     test: `
       export KAFKA_VERSION=4.3.1
       echo '--- SKIP: TestReaderConsumerGroup'
       ${GO_TEST} -test.skip 'TestReaderConsumerGroup$'
       cd sasl && ${GO_TEST}`,
-    mayFail: { TestReaderReadCompactedMessage: 'it sets segment.bytes to 200, which Kafka refuses too' },
+    mayFail: {
+      TestReaderConsumerGroup: 'it panics in its own code with Kafka too, which would end the run',
+      TestReaderReadCompactedMessage: 'it sets segment.bytes to 200, which Kafka refuses too',
+    },
   },
   {
     name: 'watermill-kafka',
