@@ -6,6 +6,7 @@ import { InitProducerId } from '../../../src/protocol/api/22-init-producer-id.ts
 import { EndTxn } from '../../../src/protocol/api/26-end-txn.ts'
 import { TxnOffsetCommit } from '../../../src/protocol/api/28-txn-offset-commit.ts'
 import { KafkaError, NETWORK_EXCEPTION, NONE, NOT_COORDINATOR, PRODUCER_FENCED } from '../../../src/protocol/errors.ts'
+import { hostOf, withCluster } from '../../node/cluster/test-cluster.ts'
 import { type Scene, withNode } from '../../node/test-node.ts'
 import { checkLateCase, LATE_CASES } from '../late-transactions.ts'
 
@@ -168,3 +169,29 @@ test('a producer whose transaction has timed out goes on, although its coordinat
     await write(0)
     await kafka.close()
   }, atLevel(2)))
+
+test("a late refusal of one transaction's offsets does not fence the next transactions", () =>
+  withCluster(
+    async cluster => {
+      const { kafka, clientEnv, world } = cluster
+      const producer = kafka.producer({ transactionalId: 'x', transactionTimeoutMs: 10_000 })
+      const consumer = kafka.consumer({ groupId: 'g', autoCommit: false })
+      const copy = () =>
+        producer.transaction(async tx => {
+          await tx.send({ topic: 't', value: 'a' })
+          await tx.commitOffsets(consumer, [{ topic: 't', partition: 0, offset: 1 }])
+        })
+      // Node 3 is only the group's coordinator.
+      await kafka.admin().createTopics([
+        { name: 't', assignments: [[1]] },
+        { name: '__transaction_state', assignments: [[1, 2, 3]] },
+        { name: '__consumer_offsets', assignments: [[3, 1, 2]] },
+      ])
+      await copy()
+      world.network.partition(['client'], [hostOf(3)])
+      void sleep(clientEnv.clock, 12_000).then(() => cluster.heal())
+      await expect(copy()).rejects.toThrow(KafkaError)
+      for (let i = 0; i < 3; i++) await copy()
+    },
+    { properties: { 'offsets.topic.num.partitions': '1', 'transaction.state.log.num.partitions': '1' } },
+  ))

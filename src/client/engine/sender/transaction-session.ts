@@ -370,7 +370,7 @@ export class TransactionSession {
       const errorCode = options.errorOf(response)
       if (errorCode === NONE) return response
       if (epoch !== undefined && !isRetriable(errorCode)) epoch.isDoubtful = true
-      this.noteFailure(errorCode)
+      if (epoch === this.#transaction?.epoch) this.noteFailure(errorCode)
       throw FENCED.has(errorCode) ? this.fenced() : refusal(errorCode, `transactional id '${this.transactionalId}'`, null)
     }
     try {
