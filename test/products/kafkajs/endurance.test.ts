@@ -68,22 +68,24 @@ test.each([
   },
 )
 
-test('a new group that begins at the end has committed that position when its function first runs', async () => {
+test('a new group that begins at the end has committed the position of each partition when its function first runs', async () => {
   await play(adapter, async ({ kafka, producer, consumer }) => {
     const [writer, reader, watcher] = [await producer(), await consumer(), kafka.admin()]
     await watcher.connect()
-    await writer.send({ topic: 'orders', messages: [toFirst('before the group')] })
+    const writeToBoth = (value: string) => writer.send({ topic: 'orders', messages: [0, 1].map(partition => ({ partition, value })) })
+    await writeToBoth('before the group')
     await reader.subscribe({ topic: 'orders' })
     const fetched = event(reader, reader.events.FETCH)
-    const offsets: unknown[] = []
+    let first: unknown
     await reader.run({
-      eachMessage: async () => void offsets.push(...(await watcher.fetchOffsets({ groupId: 'group', topics: ['orders'] }))),
+      eachMessage: async () => {
+        first ??= await watcher.fetchOffsets({ groupId: 'group', topics: ['orders'] })
+      },
     })
     await fetched
-    await writer.send({ topic: 'orders', messages: [toFirst('first')] })
-    await expect
-      .poll(() => offsets)
-      .toEqual([{ topic: 'orders', partitions: expect.arrayContaining([{ partition: 0, offset: '1', metadata: null }]) }])
+    await writeToBoth('first')
+    const partitions = expect.arrayContaining([0, 1].map(partition => ({ partition, offset: '1', metadata: null })))
+    await expect.poll(() => first).toEqual([{ topic: 'orders', partitions }])
     await watcher.disconnect()
   })
 })

@@ -304,12 +304,18 @@ export class Run {
     this.#progress.begin(target, offset, { isAtEnd: this.#options.beginsAtEnd(target.topic) && !this.#group.hasOffset(target) })
   }
 
+  /** Includes the partitions that have had no records yet. */
+  #noteAllStarts(): void {
+    for (const { offset, ...target } of this.#reader.consumedPositions()) this.#noteStart(target, offset)
+  }
+
   /** Never rejects. */
   async #process(work: Work, fetchedOffset: number): Promise<void> {
     const { batch, target } = work
     const { events, config, ownCalls } = this.#options
     // If the process ends in the program's function, the next one must not begin at the new end.
     if (this.#isAutoCommitting && this.#progress.unsavedPosition(target) !== undefined) {
+      this.#noteAllStarts()
       await this.#committing
       this.#commitSoon()
       await this.#committing
@@ -451,8 +457,7 @@ export class Run {
     const working = this.#interrupt(partitions)
     // A consumer that stops has waited for them already.
     if (!this.#group.isClosing) await within(clock, maxPollIntervalMs, Promise.all(working.map(({ done }) => done)))
-    // Some partitions may have had no records yet.
-    for (const { offset, ...target } of this.#reader.consumedPositions()) this.#noteStart(target, offset)
+    this.#noteAllStarts()
     if (this.#isAutoCommitting) {
       await this.#committing
       await this.#commitAll()
