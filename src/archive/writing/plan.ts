@@ -160,5 +160,7 @@ export function isWorthCopyingAnew(archived: ArchivedPartition, log: LedLog, now
   const mayHaveMissed = copies.some(
     (copy, i) => i > 0 && copy.baseOffset < expiry.removedTo && copy.copiedAtMs - copies[i - 1]!.copiedAtMs >= expiry.deleteRetentionMs,
   )
+  // A batch grows when its tombstone gets a delete horizon, so a smaller copy is outdated too, unless it begins within a segment.
+  if (mayHaveMissed && copies[0]!.baseOffset <= log.segments[0]!.baseOffset) return sizeOf(copies) !== localBytes
   return sizeOf(copies) > (isOld || mayHaveMissed ? localBytes : 2 * localBytes + MIB)
 }

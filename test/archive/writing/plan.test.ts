@@ -93,6 +93,20 @@ test.each([
   ).toBe(expected)
 })
 
+test.each([
+  ['if its copy is larger', 0, 201, true],
+  ['if its copy is smaller', 0, 199, true],
+  ['but not if it is the same', 0, 200, false],
+  ['and not for the bytes below its start', 50, 150, false],
+])('a log whose tombstones the archive may have missed is copied anew %s', (_, startOffset, sizeBytes, expected) => {
+  const [early, late] = extents(`segment ${startOffset}-100, segment 100-200`)
+  const copies = [
+    { ...early!, sizeBytes: sizeBytes - 100 },
+    { ...late!, sizeBytes: 100, copiedAtMs: 1000 },
+  ]
+  expect(isWorthCopyingAnew(grown(ID, copies), LOG, 1000, { removedTo: 150, deleteRetentionMs: 1000 })).toBe(expected)
+})
+
 test('a tail takes the small backlogs, and at most 256 MiB', () => {
   const sizes = (mibs: number[]) => fitForTail(mibs.map(mib => ({ sizeBytes: mib * MIB }))).map(({ sizeBytes }) => sizeBytes / MIB)
   expect(sizes([33, 2, 1])).toEqual([1, 2])
