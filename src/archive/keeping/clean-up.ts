@@ -70,10 +70,11 @@ export async function deleteExpired(store: ObjectStore, newest: RestorePoint, ke
   // The copies first, so that none looks like that of a lost manifest. Then the newest first, so that no manifest is left without its
   // chain: one at a time, because the store may refuse any request.
   const doomed = manifests.filter(manifest => compareStamps(manifest, oldest) < 0).map(manifestName)
-  const copies: string[] = []
+  // The listing may still lack a copy, from which the self-check would bring its manifest back.
+  const copies = new Set(doomed.map(copyName))
   for await (const copy of listUnder(store, copyName(MANIFESTS)))
-    if (compareStamps(copy, oldest) < 0) copies.push(copyName(manifestName(copy)))
-  await deleteAll(store, copies)
+    if (compareStamps(copy, oldest) < 0) copies.add(copyName(manifestName(copy)))
+  await deleteAll(store, [...copies])
   for (const name of doomed) await store.delete(name)
   let [objectCount, sizeBytes] = [doomed.length, 0]
   const pendingFrom = { epoch: oldest.epoch, sequence: oldest.acceptsFrom }

@@ -1,6 +1,12 @@
 import { describe, expect, test } from 'vitest'
 import { partitionsIn } from '../../../src/archive/format/catalogue.ts'
-import { encodeManifest, findRestorePoint, type ManifestHeader, manifestNamesOf } from '../../../src/archive/format/manifests.ts'
+import {
+  encodeManifest,
+  findRestorePoint,
+  hasManifest,
+  type ManifestHeader,
+  manifestNamesOf,
+} from '../../../src/archive/format/manifests.ts'
 import { copyName, descriptionName, manifestName } from '../../../src/archive/format/names.ts'
 import { openArchive } from '../../../src/archive/format/open.ts'
 import { deleteExpired, expiredOf } from '../../../src/archive/keeping/clean-up.ts'
@@ -82,6 +88,20 @@ describe('how long things are kept', () => {
       expect(await archived.valuesOf([...partitionsIn(catalogue)][0]!)).toEqual(numbers(5))
     }, ONE_NODE)
   })
+
+  test('the copy of an expired manifest is deleted, also if it is not listed yet', () =>
+    withArchive(async archived => {
+      const { store, server } = archived
+      const { manifest, catalogue } = await archived.whole()
+      await archived.cluster.stop(1)
+      const expired = { ...manifest, epoch: 2, sequence: 0, chain: [], changed: [], dropped: [] }
+      const kept = { ...expired, sequence: 1 }
+      for (const each of [expired, kept]) await store.put(manifestName(each), encodeManifest(each))
+      server.faults = { ...HEALTHY_STORE, listingDelayMs: 3_600_000 }
+      await store.put(copyName(manifestName(expired)), encodeManifest(expired))
+      await deleteExpired(store, { manifest: { ...kept, epoch: 3, timeMs: kept.timeMs + 2 }, catalogue }, kept.timeMs + 1)
+      expect(await hasManifest(store, expired)).toBe(false)
+    }, ONE_NODE))
 
   test('a refused deletion leaves no manifest without its chain', async () => {
     await withArchive(async archived => {
