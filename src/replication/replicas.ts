@@ -103,8 +103,8 @@ const TICKS_PER_LAG = 3
 const MOST_EARLY_TICKS = 10
 
 export class Replicas implements Lease {
-  /** The brokers that the controller last reported as stalled. */
-  stalledIds: readonly number[] = []
+  /** The brokers whose disks fail reads, by the controller's last report. */
+  unreadableIds: readonly number[] = []
   readonly #env: Env
   readonly #options: ReplicasOptions
   readonly #slots = new Map<Uuid, Slot[]>()
@@ -127,6 +127,7 @@ export class Replicas implements Lease {
   #lastLeaseMs = Number.NEGATIVE_INFINITY
   #leaseWatch: Timer | undefined
   #isOutdated = false
+  #stalledIds: readonly number[] = []
   #tick: Timer | undefined
   #closed = false
 
@@ -339,6 +340,13 @@ export class Replicas implements Lease {
     for (const replica of this.all()) replica.setSuspended(this.#isOutdated && !known.has(replica) && !commitsAlone(replica))
   }
 
+  /** Leaders treat the brokers that the controller reports as stalled like demoted ones. */
+  setStalled(brokerIds: readonly number[]): void {
+    const before = this.#stalledIds
+    this.#stalledIds = brokerIds
+    for (const id of new Set([...before, ...brokerIds])) if (before.includes(id) !== brokerIds.includes(id)) this.#tellLeadersOf(id)
+  }
+
   timeAppends(appendTimes: AppendTimes): void {
     this.#world.appendTimes = appendTimes
   }
@@ -362,11 +370,12 @@ export class Replicas implements Lease {
   #brokerState(brokerId: number, state?: PartitionImage): BrokerState {
     const image = this.#options.world.image()
     const broker = image.brokers.get(brokerId)
+    const isAtFault = isDemoted(broker) || this.#stalledIds.includes(brokerId)
     return {
       brokerId,
       brokerEpoch: broker?.brokerEpoch ?? -1,
       isLive: broker?.fenced === false && !broker.shuttingDown,
-      isDemoted: isDemoted(broker) && (state === undefined || !isIndispensable(brokerId, state, presence(image))),
+      isKeptOut: isAtFault && (state === undefined || !isIndispensable(brokerId, state, presence(image))),
     }
   }
 
@@ -382,9 +391,13 @@ export class Replicas implements Lease {
     for (const slot of this.#allSlots()) this.#step(slot, { type: 'registered', brokerEpoch })
   }
 
-  #brokerChanged(brokerId: number): void {
+  #tellLeadersOf(brokerId: number): void {
     for (const { replica, lifecycle } of this.#allSlots())
       if (replica?.leader !== undefined) replica.brokerChanged(this.#brokerState(brokerId, lifecycle.wanted))
+  }
+
+  #brokerChanged(brokerId: number): void {
+    this.#tellLeadersOf(brokerId)
     if (!this.#brokerState(brokerId).isLive) return
     this.#leaders.isBack(brokerId)
     for (const slot of this.#allSlots()) this.#step(slot, { type: 'otherIsBack' })
@@ -399,7 +412,7 @@ export class Replicas implements Lease {
       const now = this.#env.clock.now()
       let leadsOthers = false
       let dueMs = Number.POSITIVE_INFINITY
-      const slowness = { ...this.#options.world.slowness?.(), paces: this.#followers.paces, stalledIds: this.stalledIds }
+      const slowness = { ...this.#options.world.slowness?.(), paces: this.#followers.paces, stalledIds: this.#stalledIds }
       for (const replica of this.all()) {
         replica.tick(slowness)
         if (replica.leader === undefined || replica.leader.followers.size === 0) continue

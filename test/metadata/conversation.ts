@@ -315,7 +315,7 @@ export class Conversation {
         provenAgoMs: Number.parseFloat(ms),
       }))
       const pauses = { pauseMs: Number.parseFloat(pause), slowPauseMs: markedMs(pause) }
-      const progress = { commitStalledMs: Number(commit), metadataStalledMs: Number(metadata), ...pauses, paths }
+      const progress = { commitStalledMs: Number(commit), metadataStalledMs: Number(metadata), ...pauses, paths, unreadableMs: 0 }
       this.#heard(Number(id), { progress: rest.length === 0 ? [] : [progress] })
     }
     return this.#review(Number(reports.at(-1)![0]))

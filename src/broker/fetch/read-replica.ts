@@ -1,7 +1,7 @@
 // Chooses the replica that a consumer reads from. KIP-392; org.apache.kafka.common.replica.RackAwareReplicaSelector,
 // kafka.cluster.Partition.findPreferredReadReplica.
 // - the leader, if it is in the consumer's rack
-// - otherwise the in-sync, live replica in that rack that holds the fetch offset and has the highest end offset
+// - otherwise the in-sync, live replica in that rack that holds the fetch offset and has the highest end offset, unless it fails reads
 // - otherwise the leader
 
 import type { LocalReplica } from '../../replication/local-replica.ts'
@@ -22,6 +22,7 @@ export function readReplicaFor(
   let furthestOffset = -1
   for (const [brokerId, { isLive, logStartOffset, fetchOffset: endOffset }] of leader.followers) {
     if (!isLive || !leader.isr.includes(brokerId) || brokers.get(brokerId)?.rack !== rackId) continue
+    if (broker.replicas.unreadableIds.includes(brokerId)) continue
     if (logStartOffset > fetchOffset || endOffset < fetchOffset || endOffset <= furthestOffset) continue
     furthest = brokerId
     furthestOffset = endOffset

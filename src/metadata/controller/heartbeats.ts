@@ -39,6 +39,8 @@ export interface HeartbeatAnswer extends Partial<Deposition> {
   readonly wantsProof?: boolean
   /** The brokers that have stalled while others work, or whose links to this broker have. */
   readonly stalledIds?: readonly number[]
+  /** The brokers whose disks fail reads. */
+  readonly unreadableIds?: readonly number[]
 }
 
 export interface HeartbeatFacts {
@@ -86,6 +88,7 @@ export function answerHeartbeat(image: MetadataImage, request: HeartbeatRequest,
       ...response,
       wantsProof: leaders.wantsProof,
       stalledIds: leaders.stalledFollowerIds(request.brokerId, context),
+      unreadableIds: leaders.unreadableIds,
       ...depositionOf(image, session, request, remedy),
     },
     ...(goesOn && { holdsFromOffset: session.unfencedOffset }),

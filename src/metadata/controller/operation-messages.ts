@@ -62,6 +62,7 @@ export const HEARTBEAT = messages('heartbeat', {
       pauseMs: f64,
       slowPauseMs: f64,
       paths: arr({ nodeId: i32, stalledMs: i64, provenAgoMs: i32 }),
+      unreadableMs: i64.tag(FIRST_OWN_TAG, '0+', 0),
     }).tag(FIRST_OWN_TAG + 2, '0+', []),
   },
   response: {
@@ -74,6 +75,7 @@ export const HEARTBEAT = messages('heartbeat', {
     deposedOffset: i64.tag(FIRST_OWN_TAG + 1, '0+', 0),
     kept: arr({ topicId: uuid, partitions: arr(i32) }).tag(FIRST_OWN_TAG + 2, '0+', []),
     stalledIds: arr(i32).tag(FIRST_OWN_TAG + 3, '0+', []),
+    unreadableIds: arr(i32).tag(FIRST_OWN_TAG + 4, '0+', []),
   },
 })
 

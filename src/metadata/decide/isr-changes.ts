@@ -21,8 +21,8 @@ import type { MetadataImage, PartitionImage } from '../image/image.ts'
 import type { MetadataRecord } from '../image/records.ts'
 import { type BrokerIncarnation, currentBroker } from './brokers.ts'
 import { type Decision, type DecisionContext, duplicatesOf, minInsyncReplicas, uncleanElectionEnabled } from './decision.ts'
-import { effectiveMinIsr } from './moves.ts'
-import { changePartition, presence } from './partitions.ts'
+import { effectiveMinIsr, leastIsrOf } from './moves.ts'
+import { changePartition, isIndispensable, presence } from './partitions.ts'
 
 export interface AlterPartitionRequest extends BrokerIncarnation {
   readonly topics: readonly {
@@ -79,8 +79,9 @@ export function decideAlterPartition(
       const minIsr = minInsyncReplicas(image, context, topic.name)
       const joining = members.filter(id => !before.isr.includes(id))
       // A broker whose disk hangs has all records of an idle partition. In its ISR, it would hold up the next write.
-      const isUseless = joining.length > 0 && joining.every(id => context.isStalled?.(id))
-      if (isUseless && before.isr.length >= effectiveMinIsr(before, minIsr)) return { partition, errorCode: INELIGIBLE_REPLICA }
+      const isUseless = (id: number) => context.isStalled?.(id) === true && !isIndispensable(id, before, presence(image))
+      const hasEnough = before.isr.length >= leastIsrOf(effectiveMinIsr(before, minIsr))
+      if (hasEnough && joining.length > 0 && joining.every(isUseless)) return { partition, errorCode: INELIGIBLE_REPLICA }
       const decided = changePartition(before, {
         ...presence(image),
         minInsyncReplicas: minIsr,

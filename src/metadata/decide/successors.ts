@@ -9,6 +9,8 @@ import { changePartition, ledBy, presence } from './partitions.ts'
 /** The replicas of a partition that serve, and how many of them a commit needs. */
 export interface ReplicaSet {
   readonly availableIds: readonly number[]
+  /** The available replicas that may succeed the leader. */
+  readonly eligibleIds: readonly number[]
   readonly minIsr: number
 }
 
@@ -31,11 +33,10 @@ export function replaceLeader(image: MetadataImage, context: DecisionContext, re
     const rules = { ...brokers, minInsyncReplicas: minInsyncReplicas(image, context, name), uncleanElectionEnabled: false }
     for (const before of led) {
       const { replicas, isr, elr } = before
-      const better = successorsOf({
-        availableIds: replicas.filter(brokers.isAvailable),
-        minIsr: effectiveMinIsr(before, rules.minInsyncReplicas),
-      })
-      const eligible = better.filter(id => isr.includes(id) || (!staysInSync && elr.includes(id)))
+      const availableIds = replicas.filter(brokers.isAvailable)
+      const eligibleIds = availableIds.filter(id => id !== leaderId && (isr.includes(id) || (!staysInSync && elr.includes(id))))
+      const better = successorsOf({ availableIds, eligibleIds, minIsr: effectiveMinIsr(before, rules.minInsyncReplicas) })
+      const eligible = better.filter(id => eligibleIds.includes(id))
       if (eligible.length === 0) continue
       const mayLead = (id: number) => eligible.includes(id)
       const state = staysInSync

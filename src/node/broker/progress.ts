@@ -57,10 +57,12 @@ export class BrokerProgress implements HeartbeatListener {
     return this.#watch?.report() ?? { waits: [], progress: [] }
   }
 
-  responded({ wantsProof = false, stalledIds = [], deposedOffset = 0, kept = [] }: HeartbeatAnswer, committedOffset: number): void {
+  responded(response: HeartbeatAnswer, committedOffset: number): void {
+    const { wantsProof = false, stalledIds = [], unreadableIds = [], deposedOffset = 0, kept = [] } = response
     const { member, replicas, flushes } = this.#o
     this.#stalls.controllerOffset = committedOffset
-    replicas.stalledIds = stalledIds
+    replicas.setStalled(stalledIds)
+    replicas.unreadableIds = unreadableIds
     if (wantsProof) this.#watch?.prove()
     if (deposedOffset > committedOffset) return
     if (deposedOffset > this.#deposedOffset && flushes.stalledMs >= SUSPECT_MS) this.#dropWaiting('the disk of this broker hangs')

@@ -129,7 +129,7 @@ export class ProgressWatch {
     const { nodeId, config, stalls, flushes } = this.#o
     const now = this.#env.clock.now()
     const agoMs = (atMs: number) => Math.round(Math.min(now - atMs, NEVER_MS))
-    const { diskMs, failingMs } = stalls
+    const fullMs = stalls.failingMs('write')
     const links = stalls.peerIds.map(id => ({
       nodeId: id,
       stalledMs: this.linkStalledMs(id),
@@ -142,11 +142,12 @@ export class ProgressWatch {
       metadataStalledMs: stalls.metadataMs,
       pauseMs: Math.max(0, ...this.#pauses.map(({ waitMs }) => waitMs)),
       slowPauseMs: summaryOf(longPauses, 0, now)?.slowMs ?? 0,
-      // A disk that is full or fails reads still flushes.
+      // A full disk still flushes.
       paths: [
-        { nodeId, stalledMs: Math.max(diskMs, failingMs), provenAgoMs: failingMs > 0 ? NEVER_MS : agoMs(flushes.provenMs) },
+        { nodeId, stalledMs: Math.max(stalls.diskMs, fullMs), provenAgoMs: fullMs > 0 ? NEVER_MS : agoMs(flushes.provenMs) },
         ...links,
       ],
+      unreadableMs: stalls.failingMs('read'),
     }
   }
 

@@ -1,5 +1,5 @@
 // The work of a broker that does not move: commits of the partitions that it leads, appends, fetches from leaders, and its metadata.
-// Work counts until it succeeds. So a disk that is full or fails reads has stalled too, although its operations return at once.
+// Work counts until it succeeds. So a full disk has stalled too, although its operations return at once.
 import type { DiskSpace } from '../../limits/disk-space.ts'
 import { HUNG_MS, SUSPECT_MS } from '../../limits/leadership.ts'
 import type { MetadataImage } from '../../metadata/image/image.ts'
@@ -31,7 +31,7 @@ export class Stalls {
   readonly #o: StallsOptions
   readonly #commits = new StallTimes<LocalReplica>()
   readonly #appends = new StallTimes<LocalReplica>()
-  readonly #failures = new StallTimes<'disk'>()
+  readonly #failures = new StallTimes<DiskFailure['operation']>()
   readonly #fetches = new StallTimes<number>()
   readonly #metadata = new StallTimes<MetadataImage>()
 
@@ -48,7 +48,7 @@ export class Stalls {
       replica => (awaitsDisk(replica) ? replica.log.ackableOffset : undefined),
       now,
     )
-    this.#failures.sample(['disk'], () => (this.diskFailures.length > 0 ? 0 : undefined), now)
+    this.#failures.sample(['write', 'read'], operation => (this.#fails(operation) ? 0 : undefined), now)
     this.#fetches.sample(this.peerIds, id => replicas.awaitedResponseFrom(id), now)
     this.#metadata.sample([image()], ({ offset }) => (offset < this.controllerOffset ? offset + quorum.logEndOffset : undefined), now)
   }
@@ -76,8 +76,12 @@ export class Stalls {
   }
 
   /** An error is suspect at once. So the other brokers have the time to try their disks, which may be just as full. */
-  get failingMs(): number {
-    return this.diskFailures.length === 0 ? 0 : Math.max(SUSPECT_MS, this.#failures.longestMs)
+  failingMs(operation: DiskFailure['operation']): number {
+    return this.#fails(operation) ? Math.max(SUSPECT_MS, this.#failures.of(operation)) : 0
+  }
+
+  #fails(operation: DiskFailure['operation']): boolean {
+    return this.diskFailures.some(failure => failure.operation === operation)
   }
 
   get metadataMs(): number {
@@ -86,7 +90,7 @@ export class Stalls {
 
   /** False if neither the disk, nor the metadata, nor a fetch has stalled at all. */
   get hasAny(): boolean {
-    return this.diskMs + this.failingMs + this.metadataMs > 0 || this.#fetches.longestMs > this.#o.fetchWaitMs
+    return this.diskMs + this.diskFailures.length + this.metadataMs > 0 || this.#fetches.longestMs > this.#o.fetchWaitMs
   }
 
   fetchMs(leaderId: number): number {

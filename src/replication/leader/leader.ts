@@ -54,8 +54,6 @@ export interface LeaderReplica {
   lastTickMs: number
   /** The longest recent flush of this node, as of the last tick. */
   flushMs: number
-  /** The brokers that the controller reports as stalled, as of the last tick. They join the ISR only if min.insync.replicas needs them. */
-  stalledIds: readonly number[]
   /** Bytes that the high watermark has passed since this leadership began. Parked fetches use it to count how much they could read. */
   visibleBytes: number
   /** The sizes of appended batches, the oldest first. Those from index `firstUnseen` on are not yet visible to consumers. */
@@ -71,7 +69,7 @@ export interface Follower {
   registeredEpoch: number
   /** True if the follower's broker is registered, not fenced, and not shutting down. */
   isLive: boolean
-  isDemoted: boolean
+  isKeptOut: boolean
   /** The last time at which the follower was fenced, or proposed for removal from the ISR. */
   failedMs: number
   /** True if the follower has fetched since it last left the ISR. */
@@ -101,8 +99,8 @@ export interface BrokerState {
   /** The epoch of the broker's registration; -1 if it is not registered. */
   readonly brokerEpoch: number
   readonly isLive: boolean
-  /** True if the controller has marked the broker as slow, and the partition can do without its replica. Default: false. */
-  readonly isDemoted?: boolean
+  /** True if the controller has demoted the broker or reports it as stalled, and the partition can do without it. Default: false. */
+  readonly isKeptOut?: boolean
 }
 
 export type ReplicaEvent =
@@ -177,7 +175,6 @@ export function becomeLeader(
     followers: new Map(),
     lastTickMs: now,
     flushMs: 0,
-    stalledIds: [],
     visibleBytes: 0,
     unseen: [],
     firstUnseen: 0,
@@ -237,7 +234,6 @@ export function step(replica: LeaderReplica, event: ReplicaEvent, now: number): 
       return advance(replica, now)
     case 'tick':
       replica.flushMs = event.flushMs ?? 0
-      replica.stalledIds = event.stalledIds ?? []
       return both(shrink(replica, event, now), expand(replica, now))
   }
 }
@@ -419,7 +415,7 @@ function followReplicas(replica: LeaderReplica, replicas: readonly BrokerState[]
         brokerEpoch: -1,
         registeredEpoch: -1,
         isLive: false,
-        isDemoted: false,
+        isKeptOut: false,
         failedMs: broker.isLive ? Number.NEGATIVE_INFINITY : now,
         hasFetched: false,
         droppedAtOffset: UNKNOWN_OFFSET,
@@ -441,7 +437,7 @@ function noteBroker(replica: LeaderReplica, follower: Follower, broker: BrokerSt
   follower.registeredEpoch = broker.brokerEpoch
   if (follower.isLive && !broker.isLive) follower.failedMs = now
   follower.isLive = broker.isLive
-  follower.isDemoted = broker.isDemoted === true
+  follower.isKeptOut = broker.isKeptOut === true
   if (broker.brokerEpoch > follower.brokerEpoch) beginProgress(replica, follower, broker.brokerEpoch, now)
 }
 
@@ -488,7 +484,6 @@ function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
   if (!mayPropose(replica, now)) return NOTHING
   let joined: number[] | undefined
   for (const [brokerId, follower] of replica.followers) {
-    if (replica.stalledIds.includes(brokerId) && replica.isr.length >= replica.effectiveMinIsr) continue
     if (!replica.isr.includes(brokerId) && mayJoin(replica, follower, now)) (joined ??= [...replica.isr]).push(brokerId)
   }
   return joined === undefined ? NOTHING : propose(replica, joined, 'caught up')
@@ -503,7 +498,7 @@ function expand(replica: LeaderReplica, now: number): readonly ReplicaEffect[] {
  *   must reach 10.
  */
 function mayJoin(replica: LeaderReplica, follower: Follower, now: number): boolean {
-  if ((follower.isDemoted || isOnProbation(follower, replica, now)) && replica.isr.length >= leastIsrOf(replica.effectiveMinIsr))
+  if ((follower.isKeptOut || isOnProbation(follower, replica, now)) && replica.isr.length >= leastIsrOf(replica.effectiveMinIsr))
     return false
   const { isLive, brokerEpoch, registeredEpoch } = follower
   const offset = ackableOffsetOf(follower)

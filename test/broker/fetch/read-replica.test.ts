@@ -8,7 +8,8 @@ const SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 
 function brokerOf(lab: ReplicationLab, racks: Record<number, string>, selector: string | null = SELECTOR): Broker {
   const brokers = new Map([...lab.image.brokers].map(([id, broker]) => [id, { ...broker, rack: racks[id] ?? null }]))
-  return { nodeId: 1, config: { 'replica.selector.class': selector }, image: { ...lab.image, brokers } } as unknown as Broker
+  const replicas = { unreadableIds: [] }
+  return { nodeId: 1, replicas, config: { 'replica.selector.class': selector }, image: { ...lab.image, brokers } } as unknown as Broker
 }
 
 describe('a consumer that names its rack (KIP-392)', () => {
@@ -34,6 +35,13 @@ describe('a consumer that names its rack (KIP-392)', () => {
       expect(choose(lab, { 1: 'a', 2: 'b' }, 'z')).toBe(-1)
       expect(choose(lab, { 2: 'b' }, '')).toBe(-1)
       expect(readReplicaFor(brokerOf(lab, { 2: 'b' }, null), lab.replica(1), { rackId: 'b', fetchOffset: 0 })).toBe(-1)
+    }))
+
+  test('is not sent to a replica that fails reads', () =>
+    leading(lab => {
+      const broker = brokerOf(lab, { 2: 'b' })
+      broker.replicas.unreadableIds = [2]
+      expect(readReplicaFor(broker, lab.replica(1), { rackId: 'b', fetchOffset: 0 })).toBe(-1)
     }))
 
   test('is not sent to a replica that lacks the offset, is not in sync, or is not live', () =>

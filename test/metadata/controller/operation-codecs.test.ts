@@ -214,6 +214,7 @@ const EXAMPLES: Examples = {
       deposedOffset: 0,
       kept: [],
       stalledIds: [],
+      unreadableIds: [],
     },
   },
   ruinReplica: { request: { ...incarnation, topicId, partition: 4 }, response: refused },

@@ -14,7 +14,7 @@ import type { IsrMember } from '../../../src/replication/replication-world.ts'
 
 export class Conversation {
   #replica!: LeaderReplica
-  readonly #epochs = new Map<number, { brokerEpoch: number; isLive: boolean; isDemoted?: boolean }>()
+  readonly #epochs = new Map<number, { brokerEpoch: number; isLive: boolean; isKeptOut?: boolean }>()
   #now = 0
 
   /** Events that come together stand in one line, with `|` between them. */
@@ -80,7 +80,7 @@ export class Conversation {
       case 'demoted':
       case 'fenced': {
         const { brokerId, brokerEpoch } = member(plain[0]!)
-        this.#epochs.set(brokerId, { brokerEpoch, isLive: verb !== 'fenced', isDemoted: verb === 'demoted' })
+        this.#epochs.set(brokerId, { brokerEpoch, isLive: verb !== 'fenced', isKeptOut: verb === 'demoted' })
         return this.#step({ type: 'brokerChanged', broker: { brokerId, ...this.#epochs.get(brokerId)! } })
       }
       case 'applied':

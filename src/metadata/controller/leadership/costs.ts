@@ -19,19 +19,24 @@ export function costMs(evidence: Evidence, brokerId: number, now: number): numbe
   return Math.max(...costsOf(evidence, brokerId).map(cost => decayedMs(cost, now)))
 }
 
+/** The cost with the half-life of a first fault. Otherwise a broker's past hiccups would keep a slow one from its demotion for minutes. */
+export function recentCostMs(evidence: Evidence, brokerId: number, now: number): number {
+  return Math.max(...costsOf(evidence, brokerId).map(cost => decayedMs({ ...cost, count: Math.min(cost.count, 1) }, now)))
+}
+
 /** True during a broker's back-off, in which it gets no leaderships back. One failure alone begins none. */
 export function isBackedOff(evidence: Evidence, brokerId: number, now: number): boolean {
   return costsOf(evidence, brokerId).some(cost => cost.count > 0 && decayedMs(cost, now) > 0)
 }
 
-/** True while the broker keeps commits waiting for longer than an outage, so that leaders are to do without it. */
-export function isStalled({ waited, reportMs }: Evidence, brokerId: number, now: number): boolean {
-  const { peakMs, atMs } = waited.get(brokerId) ?? NONE
-  return peakMs > OUTAGE_MS && now - atMs < reportMs
+/** True while the broker's present process has stalled, so that leaders are to do without it. */
+export function isStalled({ waited, stalledAtMs, reportMs }: Evidence, brokerId: number, now: number): boolean {
+  return waited.has(brokerId) && now - (stalledAtMs.get(brokerId) ?? NONE.atMs) < reportMs
 }
 
-/** The time since the broker's cost last rose, up to the time after which it counts as healthy. */
+/** The time since the broker's cost last rose or a read failed, up to the time after which it counts as healthy. */
 export function steadyForMs(evidence: Evidence, brokerId: number, now: number): number {
+  if (evidence.unreadableAtMs.has(brokerId)) return 0
   return Math.min(HEALED_MS, ...costsOf(evidence, brokerId).map(({ atMs }) => now - atMs))
 }
 

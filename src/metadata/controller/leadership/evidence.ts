@@ -37,9 +37,11 @@ export interface Progress {
   /** The mean of its pauses that were longer than a heartbeat interval, if they came again and again; else 0. */
   readonly slowPauseMs: number
   readonly paths: readonly Path[]
+  /** The time for which a read of a segment has failed. The broker can still follow, but should serve no reads. */
+  readonly unreadableMs: number
 }
 
-const IDLE: Progress = { commitStalledMs: 0, metadataStalledMs: 0, pauseMs: 0, slowPauseMs: 0, paths: [] }
+const IDLE: Progress = { commitStalledMs: 0, metadataStalledMs: 0, pauseMs: 0, slowPauseMs: 0, paths: [], unreadableMs: 0 }
 
 export interface Report {
   readonly waits: readonly Wait[]
@@ -76,6 +78,10 @@ export interface Evidence {
   readonly interruptedMs: Map<string, number>
   /** The costs of stalls and of slowness, by broker id. They end with the broker's process. */
   readonly waited: Map<number, Cost & { readonly brokerEpoch: number }>
+  /** The last time at which each broker had stalled. Slowness does not count. */
+  readonly stalledAtMs: Map<number, number>
+  /** The last time at which each broker reported a failed read, if that is recent. */
+  readonly unreadableAtMs: Map<number, number>
   readonly failures: Failures
   /** The time at which this controller demoted each broker. */
   readonly demotedMs: Map<number, number>
@@ -94,6 +100,8 @@ export function newEvidence(now: number, failures: Failures, config: Config): Ev
     peaks: new Map(),
     interruptedMs: new Map(),
     waited: new Map(),
+    stalledAtMs: new Map(),
+    unreadableAtMs: new Map(),
     failures,
     demotedMs: new Map(),
   }
@@ -104,13 +112,15 @@ export function pathKey(from: number, to: number): string {
 }
 
 export function noteReport(evidence: Evidence, image: MetadataImage, heard: Heard, now: number): void {
-  const { reports, reportMs, peaks } = evidence
+  const { reports, reportMs, peaks, unreadableAtMs } = evidence
   const { brokerId, metadataOffset, waits = [] } = heard
   const progress = withMetadataStall(evidence, heard, now)
   if (waits.length + progress.length === 0) reports.delete(brokerId)
   else reports.set(brokerId, { atMs: now, metadataOffset, waits, progress })
   for (const [id, { atMs }] of reports) if (now - atMs > reportMs) reports.delete(id)
   for (const [key, { atMs }] of peaks) if (now - atMs > reportMs) peaks.delete(key)
+  for (const [id, atMs] of unreadableAtMs) if (now - atMs > reportMs) unreadableAtMs.delete(id)
+  if (progress.some(({ unreadableMs }) => unreadableMs > 0)) unreadableAtMs.set(brokerId, now)
   for (const { nodeId, stalledMs } of progress[0]?.paths ?? []) {
     const key = pathKey(brokerId, nodeId)
     if (stalledMs > (peaks.get(key)?.stalledMs ?? 0)) peaks.set(key, { atMs: now, stalledMs })

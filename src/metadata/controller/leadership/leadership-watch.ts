@@ -35,6 +35,11 @@ export class LeadershipWatch {
     return isAnySuspect(this.#evidence)
   }
 
+  /** The brokers to which no consumer should be sent. */
+  get unreadableIds(): number[] {
+    return [...this.#evidence.unreadableAtMs.keys()]
+  }
+
   /** The followers for which this leader need not wait: those that have stalled, and those that have long got nothing from it. */
   stalledFollowerIds(leaderId: number, context: DecisionContext): number[] {
     const evidence = this.#evidence

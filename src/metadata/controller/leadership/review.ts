@@ -2,7 +2,7 @@
 // controller makes it at each heartbeat. It raises the costs of brokers (costs.ts) by the reports, and takes the first step that applies:
 //
 //   step        if                                                              then
-//   replace     a partition has stalled, and would commit under another leader  a replica from its ISR or ELR leads (stalls.ts)
+//   replace     a partition stalls or fails reads, and another leader works     a replica from its ISR or ELR leads (stalls.ts)
 //   resign      this node could be demoted, and most voters are far better      another voter becomes the active controller
 //   demote      a broker is slow, and none that would stand in costs more       it is demoted (src/metadata/decide/demotions.ts)
 //   restore     a demoted broker is far better than one that stands in for it,  its demotion ends
@@ -29,7 +29,7 @@ import { isPreferable } from '../../decide/partitions.ts'
 import { type ReplicaSet, replaceLeader } from '../../decide/successors.ts'
 import { type BrokerImage, isDemoted, type MetadataImage } from '../../image/image.ts'
 import type { MetadataRecord } from '../../image/records.ts'
-import { costMs, forgetFailuresSeenBy, isBackedOff, noteWait } from './costs.ts'
+import { costMs, forgetFailuresSeenBy, isBackedOff, noteWait, recentCostMs } from './costs.ts'
 import type { Evidence } from './evidence.ts'
 import { findSlow, reportsSlowness } from './slowness.ts'
 import { betterLeaders, mayHaveStalled, provenStallMs, type StallContext, stalledLinks, stallMs } from './stalls.ts'
@@ -96,7 +96,7 @@ export function stallLimitMs({ context, controller }: Pick<Occasion, 'context' |
 export function isAvoided(evidence: Evidence, image: MetadataImage, brokerId: number, now: number): boolean {
   // A broker whose demotion has lapsed may have too few peers left to be compared with. Then its own report counts.
   const isStillSlow = image.brokers.get(brokerId)?.demotion !== undefined && reportsSlowness(evidence, brokerId)
-  return isStillSlow || isBackedOff(evidence, brokerId, now)
+  return isStillSlow || evidence.unreadableAtMs.has(brokerId) || isBackedOff(evidence, brokerId, now)
 }
 
 /** A leader is judged only by the report that has just come: after an older one, a fault of all brokers may have ended. */
@@ -106,12 +106,13 @@ function replaceStalledLeader(at: Situation): Remedy {
   let waitMs = provenStallMs(at, brokerId)
   const successorsOf = (replicas: ReplicaSet) => {
     const ids = betterLeaders(at, brokerId, replicas)
-    if (ids.length > 0) waitMs = Math.max(waitMs, stallMs(evidence, brokerId, replicas))
+    if (ids.length > 0) waitMs = Math.max(waitMs, at.limitMs, stallMs(evidence, brokerId, replicas))
     return ids
   }
   const records = replaceLeader(image, context, { leaderId: brokerId, staysInSync: false, successorsOf })
   if (records.length === 0 && provenStallMs(at, brokerId) === 0) return { records }
   noteWait(evidence, image.brokers.get(brokerId)!, waitMs, now)
+  evidence.stalledAtMs.set(brokerId, now)
   return { records, stalledCount: records.length }
 }
 
@@ -127,7 +128,8 @@ function whyResign(at: Situation, slow: readonly SlowBroker[]): Remedy['resignsF
   return controller.mayResign(unfit.map(({ brokerId }) => brokerId)) ? own : undefined
 }
 
-function demoteOne(at: Situation, slow: readonly SlowBroker[]): MetadataRecord[] | undefined {
+function demoteOne(situation: Situation, slow: readonly SlowBroker[]): MetadataRecord[] | undefined {
+  const at = { ...situation, costOf: (id: number) => recentCostMs(situation.evidence, id, situation.now) }
   for (const broker of slow) {
     if (standInMs(at, broker.brokerId, slow) > at.costOf(broker.brokerId)) continue
     const records = demote(at.image, broker, { ...at.context, atMs: at.wallTimeMs })
@@ -157,7 +159,7 @@ function handOver(at: Situation, slow: readonly SlowBroker[]): MetadataRecord[] 
   const { evidence, image, costOf, brokerId, now } = at
   const lapsing = at.hasLapsed && isBackedOff(evidence, brokerId, now) ? [brokerId] : []
   const demoted = slow.map(({ brokerId }) => brokerId).filter(id => isDemoted(image.brokers.get(id)))
-  const mayLead = isPreferable(image)
+  const mayLead = (id: number) => isPreferable(image)(id) && !evidence.unreadableAtMs.has(id)
   return [...new Set([...lapsing, ...demoted])].flatMap(leaderId => {
     const staysInSync = !demoted.includes(leaderId)
     const successorsOf = ({ availableIds, minIsr }: ReplicaSet) => {

@@ -5,6 +5,8 @@
 // Example: broker 1 leads replicas 1, 2 and 3, with min.insync.replicas=2. Its disk has stalled for 1,600 ms. Brokers 2 and 3 have finished
 // flushes, and a round trip between them, that began at most 500 ms ago. That is in the second half of the stall, so broker 2 takes over.
 // If all disks hang, or all take 2 s, no such flush has ended, and nothing moves.
+//
+// A leader that fails reads is replaced in the same way. It has not stalled, so it stays a follower like any other.
 import { DEMOTED_AFTER_MS, LONG_WAIT_MS, MARGIN, SUSPECT_MS } from '../../../limits/leadership.ts'
 import type { SlowBroker } from '../../decide/demotions.ts'
 import type { ReplicaSet } from '../../decide/successors.ts'
@@ -23,8 +25,8 @@ interface Measure {
   readonly ofLink: (a: number, b: number) => number
 }
 
-export function isSuspect({ metadataStalledMs, paths }: Progress): boolean {
-  return metadataStalledMs >= SUSPECT_MS || paths.some(({ stalledMs }) => stalledMs >= SUSPECT_MS)
+export function isSuspect({ metadataStalledMs, unreadableMs, paths }: Progress): boolean {
+  return Math.max(metadataStalledMs, unreadableMs) >= SUSPECT_MS || paths.some(({ stalledMs }) => stalledMs >= SUSPECT_MS)
 }
 
 export function isAnySuspect({ reports }: Evidence): boolean {
@@ -35,7 +37,7 @@ export function isAnySuspect({ reports }: Evidence): boolean {
 /** False if no partition of this leader has stalled, so that none needs a closer look. */
 export function mayHaveStalled({ evidence, limitMs }: StallContext, leaderId: number): boolean {
   const { commitStalledMs = 0, paths = [] } = progressOf(evidence, leaderId) ?? {}
-  if (ownStallMs(evidence, leaderId) >= limitMs || paths.some(({ stalledMs }) => stalledMs >= limitMs)) return true
+  if (ownFaultMs(evidence, leaderId) >= limitMs || paths.some(({ stalledMs }) => stalledMs >= limitMs)) return true
   return commitStalledMs >= limitMs && isAnySuspect(evidence)
 }
 
@@ -51,16 +53,18 @@ export function stallMs(evidence: Evidence, leaderId: number, replicas: ReplicaS
   return Math.max(ownStallMs(evidence, leaderId), withFollowersMs)
 }
 
-/** Returns the replicas under which the partition would commit; none unless it has stalled under this leader. */
+/** Returns the replicas under which the partition would commit; none unless it has stalled or cannot be read under this leader. */
 export function betterLeaders(context: StallContext, leaderId: number, replicas: ReplicaSet): number[] {
   const { evidence, limitMs, now } = context
   const stalledMs = stallMs(evidence, leaderId, replicas)
-  if (stalledMs < limitMs) return []
+  const faultMs = Math.max(stalledMs, ownFaultMs(evidence, leaderId))
+  if (faultMs < limitMs) return []
+  const readableIds = replicas.eligibleIds.filter(id => !evidence.unreadableAtMs.has(id))
+  // A broker with a bad sector is still better than a leader that cannot commit.
+  const ids = readableIds.length === 0 && stalledMs >= limitMs ? replicas.eligibleIds : readableIds
   // A round trip does not prove that a link carries records. Without the successor's cost, a leadership would go round among such links.
-  const isDue = (id: number) => ownStallMs(evidence, leaderId) >= limitMs || MARGIN * costMs(evidence, id, now) <= stalledMs
-  return replicas.availableIds.filter(
-    id => id !== leaderId && isDue(id) && MARGIN * worstPartMs(proofs(context), id, replicas) <= stalledMs,
-  )
+  const isDue = (id: number) => ownFaultMs(evidence, leaderId) >= limitMs || MARGIN * costMs(evidence, id, now) <= faultMs
+  return ids.filter(id => isDue(id) && MARGIN * worstPartMs(proofs(context), id, replicas) <= faultMs)
 }
 
 /** Returns the brokers whose disks have stalled for long, while those of most brokers work. */
@@ -145,6 +149,10 @@ function proofs({ evidence, now }: StallContext): Measure {
 /** Metadata count half, because writes go on without them until an in-sync set or a leader changes. */
 function ownStallMs(evidence: Evidence, id: number): number {
   return Math.max(pathOf(evidence, id, id)?.stalledMs ?? 0, (progressOf(evidence, id)?.metadataStalledMs ?? 0) / 2)
+}
+
+function ownFaultMs(evidence: Evidence, id: number): number {
+  return Math.max(ownStallMs(evidence, id), progressOf(evidence, id)?.unreadableMs ?? 0)
 }
 
 function progressOf({ reports }: Evidence, brokerId: number): Progress | undefined {
