@@ -99,6 +99,16 @@ test.each(['a bad sector', 'five hiccups'])('a slow broker is demoted although a
   }),
 )
 
+test("a demoted broker whose disk has just healed stands in when another follower's disk hangs", () =>
+  withScene({ replicas: [2, 3, 4], minIsr: 2 }, async ({ cluster, write, load }) => {
+    cluster.hangDisk(3)
+    await load(20_000)
+    cluster.healDisk(3)
+    await load(6000)
+    cluster.hangDisk(4)
+    expect(await write()).toBeLessThan(4000)
+  }))
+
 test.each([1200, 2500])('an in-sync set keeps two members if the follower needs %d ms for a flush', flushMs =>
   withScene({ replicas: [2, 3], minIsr: 1, brokers: [2, 3, 4] }, async ({ cluster, write, load }) => {
     await cluster.kafka.admin().createTopics([{ name: 'other', assignments: [[2, 4, 3]] }])

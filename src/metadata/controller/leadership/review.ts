@@ -29,7 +29,7 @@ import { isPreferable } from '../../decide/partitions.ts'
 import { type ReplicaSet, replaceLeader } from '../../decide/successors.ts'
 import { type BrokerImage, isDemoted, type MetadataImage } from '../../image/image.ts'
 import type { MetadataRecord } from '../../image/records.ts'
-import { costMs, forgetFailuresSeenBy, isBackedOff, noteWait, recentCostMs } from './costs.ts'
+import { costMs, forgetFailuresSeenBy, isBackedOff, isStalled, noteWait, recentCostMs } from './costs.ts'
 import type { Evidence } from './evidence.ts'
 import { findSlow, reportsSlowness } from './slowness.ts'
 import { betterLeaders, mayHaveStalled, provenStallMs, type StallContext, stalledLinks, stallMs } from './stalls.ts'
@@ -143,10 +143,18 @@ function demoteOne(situation: Situation, slow: readonly SlowBroker[]): MetadataR
 function restoreOne(at: Situation, slow: readonly SlowBroker[]): MetadataRecord[] | undefined {
   const { evidence, image, costOf, now } = at
   // A new controller knows the cost of a demoted broker only after a round of reports.
-  const isBetter = (id: number) => now >= evidence.activeMs + evidence.reportMs && isFarBetter(costOf(id), standInMs(at, id, slow))
+  const isBetter = (id: number) =>
+    now >= evidence.activeMs + evidence.reportMs && (isFarBetter(costOf(id), standInMs(at, id, slow)) || worksBesideStall(at, id, slow))
   const isWanted = (id: number) => isBetter(id) || isNeeded(image, id) || !isMinorityWith(image, id)
   const ended = [...image.brokers.values()].find(broker => isDemoted(broker) && (isWanted(broker.brokerId) || hasHealed(at, broker)))
   return ended && [restore(ended, at.wallTimeMs)]
+}
+
+/** True if a broker works now, whatever its past has cost, while another replica of its partitions has stalled. */
+function worksBesideStall({ evidence, image, now }: Situation, brokerId: number, slow: readonly SlowBroker[]): boolean {
+  if (isStalled(evidence, brokerId, now) || slow.some(each => each.brokerId === brokerId)) return false
+  const standIns = [...image.brokers.values()].filter(broker => !isDemoted(broker))
+  return standIns.some(({ brokerId: id }) => isStalled(evidence, id, now) && sharePartition(image, [id, brokerId]))
 }
 
 /**
