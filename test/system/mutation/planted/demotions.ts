@@ -39,7 +39,7 @@ export const DEMOTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'stall: a replica takes over without proof that it can commit',
     file: 'src/metadata/controller/leadership/stalls.ts',
-    text: ' && MARGIN * worstPartMs(proofs(context), id, replicas) <= stalledMs',
+    text: ' && MARGIN * worstPartMs(proofs(context), id, replicas) <= faultMs',
     replacement: '',
     caughtBy: 'test/metadata/scenarios.test.ts',
   },
