@@ -27,7 +27,7 @@ export interface WatchedEntry {
 }
 
 interface Wait {
-  /** The highest flushed offset in the voter's requests. */
+  /** The highest flushed offset in the voter's requests; -1 while it has only requested a snapshot. */
   readonly flushedOffset: number
   /** The highest snapshot chunk index that the voter has requested. */
   readonly chunkIndex: number
@@ -52,12 +52,13 @@ export function watchNextEntry(state: RaftState): void {
 export function noteWait({ state, now }: Step, request: Fetch | FlushReport | FetchSnapshot): void {
   const { watched } = state.leader
   if (watched === undefined) return
-  const before = watched.waits.get(request.from) ?? { flushedOffset: 0, chunkIndex: 0, firstAt: now, lastAt: now }
-  const flushedOffset = Math.max(before.flushedOffset, request.type === 'fetchSnapshot' ? 0 : request.flushedOffset)
+  const before = watched.waits.get(request.from) ?? { flushedOffset: -1, chunkIndex: 0, firstAt: now, lastAt: now }
+  const flushedOffset = Math.max(before.flushedOffset, request.type === 'fetchSnapshot' ? -1 : request.flushedOffset)
   const chunkIndex = Math.max(before.chunkIndex, request.type === 'fetchSnapshot' ? request.index : 0)
   // A voter with unflushed entries and no flush progress is waiting for its own disk. Do not count that as waiting for the leader.
   if (request.type !== 'fetchSnapshot' && request.flushedOffset < request.fetchOffset && flushedOffset === before.flushedOffset) return
-  const isNearer = Math.min(flushedOffset, watched.endOffset) > before.flushedOffset || chunkIndex > before.chunkIndex
+  const hasFlushedMore = before.flushedOffset >= 0 && Math.min(flushedOffset, watched.endOffset) > before.flushedOffset
+  const isNearer = hasFlushedMore || chunkIndex > before.chunkIndex
   const wasAway = now - before.lastAt >= state.fetchTimeoutMs
   watched.waits.set(request.from, { flushedOffset, chunkIndex, firstAt: isNearer || wasAway ? now : before.firstAt, lastAt: now })
 }

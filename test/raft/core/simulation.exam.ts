@@ -21,6 +21,7 @@ describe('a simulated quorum', () => {
     ['a leader resigns for a flush that began before everything healed', 7_711_878],
     ['a successor whose links stall commits the empty first entry of its epoch', 7_710_419],
     ['the leader hangs while a voter that is needed has yet to fetch a snapshot', 99_391_681],
+    ['that voter gives up on the snapshot, and fetches again from the same offset', 538_450_262],
     ['one voter gets the first entry of a stalled successor late', 7_786_190],
     ['the two voters with the best logs both have stalled links', 7_783_590],
     ['a voter was due to restart when the second history began', 7_786_412],
