@@ -218,7 +218,7 @@ export async function evictSegments(peer: Peer): Promise<void> {
   await exec('sync', ['-f', peer.dataDirectory])
   for (const entry of readdirSync(peer.dataDirectory, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || !entry.name.endsWith('.log')) continue
-    await exec('dd', [`if=${join(entry.parentPath ?? entry.path, entry.name)}`, 'iflag=nocache', 'count=0', 'status=none'])
+    await exec('dd', [`if=${join(entry.parentPath, entry.name)}`, 'iflag=nocache', 'count=0', 'status=none'])
   }
 }
 

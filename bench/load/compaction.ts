@@ -82,7 +82,7 @@ async function measure(bench: Bench, peer: Peer, round: number): Promise<void> {
 function storedBytes({ dataDirectory }: Peer): number {
   let bytes = 0
   for (const entry of readdirSync(dataDirectory, { recursive: true, withFileTypes: true })) {
-    const folder = entry.parentPath ?? entry.path
+    const folder = entry.parentPath
     if (!entry.isFile() || !entry.name.endsWith('.log') || !folder.endsWith(`${TOPIC}-0`)) continue
     bytes += statSync(join(folder, entry.name), { throwIfNoEntry: false })?.size ?? 0
   }

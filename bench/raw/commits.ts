@@ -108,7 +108,7 @@ async function allLoaded(peer: Peer): Promise<void> {
 function storedBytes({ dataDirectory }: Peer): number {
   let bytes = 0
   for (const entry of readdirSync(dataDirectory, { recursive: true, withFileTypes: true })) {
-    const folder = entry.parentPath ?? entry.path
+    const folder = entry.parentPath
     if (entry.isFile() && entry.name.endsWith('.log') && folder.includes('__consumer_offsets-'))
       bytes += statSync(join(folder, entry.name)).size
   }
@@ -133,7 +133,7 @@ class RawConnection {
 
   private constructor(socket: Socket) {
     this.#socket = socket
-    socket.on('data', chunk => this.#read(chunk))
+    socket.on('data', (chunk: Buffer) => this.#read(chunk))
     socket.on('error', error => this.#failed(error))
     socket.on('close', () => this.#failed(new Error('the broker closed the connection')))
   }

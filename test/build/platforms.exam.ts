@@ -20,7 +20,7 @@ test.skipIf(!existsSync(join(ROOT, '.git')))('Git for Windows checks scripts and
 })
 
 test.each(['.', 'packages/kafkajs'])('`engines` of %s leaves out the releases without process.getBuiltinModule', folder => {
-  expect(manifest(folder).engines.node).toBe('^20.19 || >=22.3')
+  expect(manifest(folder).engines.node).toBe('>=26')
 })
 
 test('the entry of the command line has no operator that Node 12 cannot read', () => {

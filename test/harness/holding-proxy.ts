@@ -74,9 +74,9 @@ export class HoldingProxy implements Disposable {
     let isHeld = false
     let unread = Buffer.alloc(0)
     for (const socket of [client, broker]) this.#sockets.add(socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket)))
-    broker.on('data', bytes => isHeld || client.write(bytes)).on('close', () => client.end())
+    broker.on('data', (bytes: Buffer) => isHeld || client.write(bytes)).on('close', () => client.end())
     client.on('close', () => isHeld || broker.end())
-    client.on('data', bytes => {
+    client.on('data', (bytes: Buffer) => {
       unread = Buffer.concat([unread, bytes])
       while (!isHeld && unread.length >= 4 && unread.length >= 4 + unread.readInt32BE(0)) {
         const request = unread.subarray(0, 4 + unread.readInt32BE(0))

@@ -333,7 +333,7 @@ export class RealSocket implements Socket {
     })
     this.#reader?.start(events, socket)
     // With `onread`, this event never comes, but adding a listener starts the socket. Without `onread`, the bytes arrive here.
-    socket.on('data', chunk => events.data(chunk))
+    socket.on('data', (chunk: Buffer) => events.data(chunk))
     const first = this.#first
     if (first === undefined) {
       socket.resume()

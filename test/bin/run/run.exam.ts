@@ -26,7 +26,7 @@ function started(args: readonly string[], env: object = {}): { child: ChildProce
   const child = spawn(NODE, args, { detached: true, env: { ...process.env, ...env } })
   onTestFinished(() => void child.kill('SIGKILL'))
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
-  return { child, line: async () => (await lines.next()).value }
+  return { child, line: async () => (await lines.next()).value! }
 }
 
 function isListening(address: string): Promise<boolean> {

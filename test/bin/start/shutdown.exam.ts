@@ -36,7 +36,7 @@ class Peer {
     const reader = new FrameReader(100 << 20)
     this.socket = connect(port, '127.0.0.1')
     this.socket.on('error', () => {})
-    this.socket.on('data', chunk => reader.push(chunk, frame => this.frames.push(Buffer.from(frame))))
+    this.socket.on('data', (chunk: Buffer) => reader.push(chunk, frame => this.frames.push(Buffer.from(frame))))
     this.closed = new Promise(resolve => this.socket.on('close', () => resolve()))
   }
 

@@ -70,7 +70,7 @@ class Peer {
       if (plan.repeat !== undefined || plan.flood !== undefined || plan.resetAfterMs !== undefined)
         setTimeout(() => !this.#over && this.#open(), 20)
     })
-    if (plan.takes === undefined) socket.on('data', chunk => this.#take(chunk))
+    if (plan.takes === undefined) socket.on('data', (chunk: Buffer) => this.#take(chunk))
     else socket.pause()
     if (plan.takes !== undefined && plan.takes > 0) this.#takeSlowly(socket, plan.takes)
     const first = plan.send?.(this.#i)

@@ -94,7 +94,7 @@ export function ask(bootstrap: string, request: Buffer): Promise<Buffer> {
     let size = 0
     const deadline = setTimeout(() => socket.destroy(new Error('no answer after 20 s')), 20_000)
     socket.on('connect', () => socket.write(request))
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       chunks.push(chunk)
       size += chunk.length
       if (size < 4) return

@@ -59,7 +59,7 @@ class Client {
 
   constructor(socket: Socket) {
     this.#socket = socket
-    socket.on('data', chunk => this.#frames.push(chunk, frame => this.#arrived?.(frame)))
+    socket.on('data', (chunk: Buffer) => this.#frames.push(chunk, frame => this.#arrived?.(frame)))
     socket.on('close', () => this.#lost?.(new Error('the connection was closed')))
   }
 
