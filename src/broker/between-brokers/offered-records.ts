@@ -59,7 +59,8 @@ export async function handleOffer({ replicas }: Broker, offer: Offer): Promise<O
   if (replica === undefined) return refused
   const { log, leader } = replica
   const needsReplica = leader !== undefined && leader.followers.size < leader.effectiveMinIsr
-  replica.offeredBy(offer.replicaId)
+  // A leader that cannot take the records must go on waiting: that broker will register, and report its log.
+  if (!needsReplica) replica.offeredBy(offer.replicaId)
   const { epoch, endOffset: epochEndOffset } = log.epochs.endOffsetFor(Math.min(offer.epoch, log.epochs.latestEpoch))
   try {
     return { errorCode: NONE, epoch, epochEndOffset, needsReplica, ...(await take(replica, offer)), logEndOffset: log.logEndOffset }

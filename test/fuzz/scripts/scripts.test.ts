@@ -49,6 +49,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
       'a leader gets its first follower, whose disk has just hung',
       'together replicas=2 seed=6411554: hang 2; remove 2; unvote 3; hang 3; add 3; write; write',
     ],
+    [
+      'an old copy leads, and cannot take the records of another history',
+      'together minIsr=3 seed=1465608270: write +0; copy 3 @10; torn 1; kill 3; kill 2; restore 3; start 1; start 3',
+    ],
     ['a disk hangs while only a read of an index waits for it', 'apart compact=1: compact; kill 1; start 1; hang 1'],
     ['one voter has a new disk, and the disk of another hangs', 'together: write; kill 1; kill 3; wipe 3; start 3; start 1; hang 1'],
     [
