@@ -28,6 +28,8 @@ export class BudgetJudge {
   readonly #deletedBefore = new Map<string, number>()
   /** By partition: the highest start of any copy so far. */
   readonly #starts = new Map<string, number>()
+  /** The last time at which each node showed its logs. A start that it stored just before a crash shows only after the restart. */
+  readonly #seenAtMs = new Map<ClusterNode, number>()
   readonly #world: SimWorld
   readonly #budgets: ReadonlyMap<ClusterNode, number>
   #eventCount = 0
@@ -45,7 +47,8 @@ export class BudgetJudge {
   commits(o: { readonly groupId: string; readonly partition: string; readonly offset: number }): () => void {
     const groups = this.#possible.get(o.partition) ?? new Map<string, Possible[]>()
     const earlier = groups.get(o.groupId) ?? [{ offset: Number.POSITIVE_INFINITY, untilMs: Number.POSITIVE_INFINITY }]
-    const recent = earlier.filter(({ untilMs }) => untilMs > this.#world.now - RACE_MS)
+    const sinceMs = Math.min(this.#world.now, ...this.#seenAtMs.values()) - RACE_MS
+    const recent = earlier.filter(({ untilMs }) => untilMs > sinceMs)
     const next = { offset: o.offset, untilMs: Number.POSITIVE_INFINITY }
     this.#possible.set(o.partition, groups.set(o.groupId, [...recent, next]))
     return () => {
@@ -65,7 +68,9 @@ export class BudgetJudge {
     const first: ClusterNode[] = []
     const checksSizes = this.#eventCount++ % SIZES_EVERY === 0
     for (const [node, budgetBytes] of this.#budgets) {
-      if (replicasOf(node).filter(replica => this.#hasMovedStart(node, replica)).length > 0) first.push(node)
+      const replicas = replicasOf(node)
+      if (replicas.filter(replica => this.#hasMovedStart(node, replica)).length > 0) first.push(node)
+      if (replicas.length > 0) this.#seenAtMs.set(node, this.#world.now)
       const usedBytes = checksSizes ? node.host.storage.tree.usedBytes() : 0
       if (usedBytes > budgetBytes) throw new Error(`node ${node.id} holds ${usedBytes} bytes, and its budget is ${budgetBytes}`)
     }
@@ -112,7 +117,7 @@ export class BudgetJudge {
     const partition = nameOf(replica)
     if (logStartOffset <= (this.#starts.get(partition) ?? 0)) return false
     this.#starts.set(partition, logStartOffset)
-    const readTo = this.#slowest(partition, { sinceMs: this.#world.now - RACE_MS, pick: Math.max })
+    const readTo = this.#slowest(partition, { sinceMs: (this.#seenAtMs.get(node) ?? this.#world.now) - RACE_MS, pick: Math.max })
     if (logStartOffset > Math.max(readTo, this.#deletedBefore.get(partition) ?? 0))
       throw new Error(`unread records are gone: ${partition} starts at ${logStartOffset} on node ${node.id}, and is read up to ${readTo}`)
     return true

@@ -6,3 +6,7 @@ test.each([1, 2, 3])('seed %i: budgets of different size delete only read record
   expect(failure).toBeUndefined()
   expect(counts['starts moved']).toBeGreaterThan(20)
 })
+
+test('a leader is killed between storing a new log start and using it, and a group then commits an earlier offset', async () => {
+  expect((await simulateBudget(1_679_228_503)).failure).toBeUndefined()
+})
