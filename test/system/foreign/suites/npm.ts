@@ -41,7 +41,8 @@ export const NPM_SUITES: readonly Suite[] = [
     name: 'librdkafka',
     passCount: 87,
     // Several tests expect consumers that start together in one generation, which only Kafka's rebalance delay gives.
-    start: `${THREE_NODES} ${AUTO_CREATE} ${NEAREST_REPLICA} -X group.initial.rebalance.delay.ms=3000
+    // 0052 gives its records timestamps of 1970, so a check of retention during that delay would delete them.
+    start: `${THREE_NODES} ${AUTO_CREATE} ${NEAREST_REPLICA} -X group.initial.rebalance.delay.ms=3000 -X log.retention.check.interval.ms=7200000
       -X 1:broker.rack=RACK1 -X 2:broker.rack=RACK2 -X 3:broker.rack=RACK3`,
     test: numbers([NUMBERS.cluster, NUMBERS.groups, NUMBERS.connections, '0001', NUMBERS.everyday]),
     // It reads a broker's metrics by JMX.
