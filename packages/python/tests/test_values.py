@@ -1,5 +1,5 @@
 from dataclasses import dataclass
-from datetime import date, datetime, time, timezone
+from datetime import UTC, date, datetime, time
 from decimal import Decimal
 from enum import Enum
 from uuid import UUID
@@ -8,7 +8,7 @@ import pydantic
 import pytest
 
 ID = UUID(int=7)
-NOON = datetime(2026, 1, 2, 12, 0, 0, 5, timezone.utc)
+NOON = datetime(2026, 1, 2, 12, 0, 0, 5, UTC)
 
 
 class State(Enum):

@@ -1,7 +1,5 @@
 """The calls of one test as coroutines, for asyncio and Trio."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import importlib
@@ -9,18 +7,15 @@ import inspect
 from collections.abc import Awaitable, Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import copy_context
-from typing import Any, Concatenate, ParamSpec, TypeVar, overload
+from typing import Any, Concatenate, overload
 
 from ._control import Cancellation, cancellation
 from ._kafka import POLL_SECONDS, Kafka
 
 __tracebackhide__ = True
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-def _awaitable(
+def _awaitable[**P, T](
     method: Callable[Concatenate[Kafka, P], T],
 ) -> Callable[Concatenate[AsyncKafka, P], Coroutine[Any, Any, T]]:
     @functools.wraps(method)
@@ -48,9 +43,9 @@ class AsyncKafka:
     assert_lag = _awaitable(Kafka.assert_lag)
 
     @overload
-    async def until(self, condition: Callable[[], Awaitable[T | None]], *, timeout: float | None = None) -> T: ...
+    async def until[T](self, condition: Callable[[], Awaitable[T | None]], *, timeout: float | None = None) -> T: ...
     @overload
-    async def until(self, condition: Callable[[], T | None], *, timeout: float | None = None) -> T: ...
+    async def until[T](self, condition: Callable[[], T | None], *, timeout: float | None = None) -> T: ...
     async def until(self, condition: Callable[[], Any], *, timeout: float | None = None) -> Any:
         """Wait until a function, which may be async, returns a true value, and return that value."""
         for _ in self._kafka._polls(timeout):
@@ -63,7 +58,7 @@ class AsyncKafka:
         raise self._kafka._never_held(result, timeout)
 
 
-async def _in_thread(call: Callable[[], T]) -> T:
+async def _in_thread[T](call: Callable[[], T]) -> T:
     """Each call has a thread of its own: in the loop's pool, many waits would hold up the application's DNS lookups."""
     context, hang_up, executor = copy_context(), Cancellation(), ThreadPoolExecutor(1, "ottla")
     context.run(cancellation.set, hang_up)

@@ -1,13 +1,11 @@
 """A cluster, its faults, and the questions that it answers."""
 
-from __future__ import annotations
-
 import ssl
 import sys
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal, Self
 from urllib.parse import urlencode
 
 from ._control import Control, milliseconds
@@ -15,12 +13,9 @@ from ._kafka import Kafka
 from ._process import Process
 from ._records import setting
 
-if TYPE_CHECKING:
-    from typing_extensions import Self
-
 __tracebackhide__ = True
 
-Side = Iterable[int | Literal["clients"]]
+type Side = Iterable[int | Literal["clients"]]
 
 _KWARGS = {
     "security.protocol": "security_protocol",

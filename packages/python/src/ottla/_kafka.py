@@ -1,25 +1,22 @@
 """The calls of one test."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any
 
 from ._control import Control, milliseconds
 from ._errors import WaitTimeoutError
 from ._records import Record, encode, record_of, setting, value_as
 
-if TYPE_CHECKING:
-    from ._async_kafka import AsyncKafka
-    from ._cluster import Cluster
+# Both modules import this one.
+lazy from ._async_kafka import AsyncKafka
+lazy from ._cluster import Cluster
 
 __tracebackhide__ = True
 
-T = TypeVar("T")
-Headers = Mapping[str, str | bytes | None] | Iterable[tuple[str, str | bytes | None]]
+type Headers = Mapping[str, str | bytes | None] | Iterable[tuple[str, str | bytes | None]]
 
 POLL_SECONDS = 0.01
 _BLOCKED_LOOP = "This call blocked the event loop. If the application runs on that loop, use `await kafka.aio.…`."
@@ -59,8 +56,6 @@ class Kafka:
     @property
     def aio(self) -> AsyncKafka:
         """The same calls as coroutines, which let the event loop run while they wait."""
-        from ._async_kafka import AsyncKafka
-
         return AsyncKafka(self)
 
     def create_topic(
@@ -132,7 +127,7 @@ class Kafka:
         """Wait until a consumer group is stable and fetches from all its partitions, so that it misses no record."""
         self._wait("settled", timeout, group=group)
 
-    def until(self, condition: Callable[[], T | None], *, timeout: float | None = None) -> T:
+    def until[T](self, condition: Callable[[], T | None], *, timeout: float | None = None) -> T:
         """Wait until a function returns a true value, and return that value."""
         for _ in self._polls(timeout):
             if result := _not_awaitable(condition()):
@@ -192,7 +187,7 @@ def _encode_all(values: Iterable[object]) -> list[object]:
     return [encode(value) for value in values]
 
 
-def _not_awaitable(result: T) -> T:
+def _not_awaitable[T](result: T) -> T:
     """A coroutine would count as true."""
     if inspect.iscoroutine(result):
         result.close()

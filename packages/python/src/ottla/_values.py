@@ -6,7 +6,7 @@ from contextlib import suppress
 from datetime import date, time
 from decimal import Decimal
 from enum import Enum
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Any, Union, get_args, get_origin, get_type_hints
 from uuid import UUID
 
@@ -44,7 +44,7 @@ class Fraction(float):
 def typed(value: Any, cls: Any) -> Any:
     """Return parsed JSON as an instance of `cls`. Raises TypeError, ValueError or ArithmeticError if it is none."""
     origin, parts = get_origin(cls), get_args(cls)
-    if origin in (Union, UnionType):
+    if origin is Union:
         return _first_fit(value, parts)
     if isinstance(origin, type):
         return _collection(value, origin, parts)
@@ -83,8 +83,7 @@ def _scalar(value: Any, cls: Any) -> Any:
     if issubclass(cls, Enum):
         return cls(value)
     if issubclass(cls, date | time):
-        # Python 3.10 does not know the Z of ISO 8601.
-        return cls.fromisoformat(_expect(value, str).replace("Z", "+00:00"))
+        return cls.fromisoformat(_expect(value, str))
     if cls is Decimal:
         return Decimal(getattr(value, "digits", value))
     if cls is UUID:

@@ -1,18 +1,13 @@
 """A class with the shape of Testcontainers' `KafkaContainer`. Ottla serves it, and Docker is never asked."""
 
-from __future__ import annotations
-
 import json
 import warnings
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn, Self
 
 from ._cluster import Cluster
 from ._process import Process
 from ._records import setting
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 __all__ = ["KafkaContainer"]
 __tracebackhide__ = True
