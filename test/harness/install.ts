@@ -219,7 +219,7 @@ export async function goPrograms(sources: string, folder: string, fetch: boolean
   const done = join(folder, '.built')
   if (existsSync(done) && readFileSync(done).equals(Buffer.concat(files))) return folder
   if (!fetch) throw new Error('the Go programs are not built: run without --no-install')
-  if (!(await works('go', ['version']))) throw new Error('go is not installed (1.26 or newer)')
+  if (!(await works('go', ['version']))) throw new Error('go is not installed (1.27 or newer)')
   say('building the Go programs')
   mkdirSync(folder, { recursive: true })
   await run('go', ['build', '-mod=readonly', '-o', `${folder}/`, ...args], { cwd: sources, timeoutMs: 400_000 })

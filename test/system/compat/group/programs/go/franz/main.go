@@ -180,8 +180,7 @@ func main() {
 	}
 	if err != nil {
 		message := err.Error()
-		var answered *kerr.Error
-		if errors.As(err, &answered) {
+		if answered, ok := errors.AsType[*kerr.Error](err); ok {
 			message = answered.Message + ": " + message
 		}
 		line, _ := json.Marshal(map[string]any{"error": message})
