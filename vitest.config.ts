@@ -4,16 +4,11 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 const common = { testTimeout: 30_000, hookTimeout: 30_000, expect: { poll: { timeout: 20_000 } } }
 
-/** Node 22 strips types too, but does not know `using`. */
-const runsTypeScript = Boolean(Reflect.get(process.features, 'typescript')) && Number.parseInt(process.versions.node, 10) >= 24
-const loader = runsTypeScript ? [] : [`--import=${new URL('test/typescript-loader.mjs', import.meta.url)}`]
-
 const direct = {
   // Files share their modules: loading a whole node anew for each file took a third of the time.
   isolate: false,
   // Node imports the modules itself, so `vi.mock` does not work. Vite loads them slowly, and makes each use of an import a call.
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: loader,
 }
 
 /** The time limits of slow tests only end a test that hangs, so they leave room for a busy machine. */
@@ -47,7 +42,7 @@ export default defineConfig(({ mode }) => ({
           include: ['test/**/*.test.ts', 'examples/**/*.test.ts'],
           exclude: ['**/node_modules/**', 'test/system/compat/**'],
           // The tests run much code, each part briefly. With inlining, V8's optimising compiler takes a third of the CPU time.
-          execArgv: [...loader, '--no-turbo-inlining'],
+          execArgv: ['--no-turbo-inlining'],
         },
       },
       // The tests of the codecs again, in processes that cannot load native code.

@@ -5,6 +5,11 @@
 // Processes of each kind (`USES`) count on their own: otherwise the first few servers would leave nothing for embedded nodes.
 // biome-ignore-all lint/style/useNodejsImportProtocol: jest 25 and 26 do not know names with `node:`
 
+// Each entry point loads this file before a bundle, whose syntax an older Node may not know. bin/ottla.ts has the same check.
+if (Number.parseInt(process.versions.node, 10) < 26 && !process.versions['bun'] && !process.versions['deno']) {
+  throw new Error(`Ottla needs Node 26 or later, and this is Node ${process.versions.node}.`)
+}
+
 type Fs = typeof import('node:fs')
 type Vm = typeof import('node:vm')
 type NodeModule = typeof import('node:module')
@@ -15,7 +20,7 @@ const vm: Vm = require('vm')
 const zlib: typeof import('node:zlib') = require('zlib')
 const { createRequire, Module }: NodeModule = require('module')
 
-/** Fact: V8 has its own checksum of its flags at this place of all compiled code, from Node 20 to 24. Asking `node:v8` takes longer. */
+/** Fact: V8 has its own checksum of its flags at this place of all compiled code. Asking `node:v8` takes longer. */
 const FLAGS_AT = 12
 const CHECKSUM_BYTES = 4
 /**
@@ -34,8 +39,6 @@ const AUTHORS = 5
  */
 const LEAST_GROWTH = 0.01
 const KEPT_FILES = 4
-/** Node 22 does not, and Node 24 does; see `compile`. */
-const COMPILES_AHEAD = Number.parseInt(process.versions.node, 10) > 22
 /** Node's own function around a CommonJS module. */
 const WRAPPER = ['(function (exports, require, module, __filename, __dirname) { ', '\n})'] as const
 
@@ -152,14 +155,14 @@ class CompiledScript {
 }
 
 /**
- * Fact: a newer V8 makes simple machine code for the busy functions of saved code while it reads it, before their first call. A breakpoint
+ * Fact: V8 makes simple machine code for the busy functions of saved code while it reads it, before their first call. A breakpoint
  * on a built-in function, as simulations set it, discards that machine code wrongly, and the first call then crashes the process.
  * So V8 only interprets while it reads saved code. A worker thread cannot ask for that, and compiles the text.
  */
 function compile(text: string, filename: string, cachedData: Buffer | undefined): import('node:vm').Script {
   if (cachedData === undefined) return new vm.Script(text, { filename })
   // If the flags have changed since the first script, V8 refuses the code.
-  if (!COMPILES_AHEAD || flagsOfV8() !== flags) return new vm.Script(text, { filename, cachedData })
+  if (flagsOfV8() !== flags) return new vm.Script(text, { filename, cachedData })
   if (!isMainThread()) return new vm.Script(text, { filename })
   const compileAgain = interpretOnly()
   try {
@@ -208,10 +211,7 @@ function isWritable(folder: string): boolean {
 
 /** CRC-32, because a cryptographic digest of script and code would take a third of the time that loading them takes. */
 function checksum(data: string | Uint8Array, before = 0): number {
-  if (zlib.crc32 !== undefined) return zlib.crc32(data, before)
-  // Node 21 and the first releases of 22 do not have it.
-  const { createHash }: typeof import('node:crypto') = require('crypto')
-  return createHash('sha1').update(String(before)).update(data).digest().readUInt32BE(0)
+  return zlib.crc32(data, before)
 }
 
 /**

@@ -1,11 +1,10 @@
 #!/usr/bin/env node
-// Entry point of the command line. It is CommonJS on purpose (bin/package.json):
-// up to version 20, Node reads ES modules through libuv's thread pool, which fixes the pool's size at first use.
-// Only a CommonJS entry can still set the size. A node uses 16 threads for its disk; a client command needs no more than the default.
+// Entry point of the command line. It is CommonJS on purpose (bin/package.json): it loads faster than an ES module, and does not use
+// libuv's thread pool, whose size is fixed at first use. A node uses 16 threads for its disk; a client command needs only the default.
 // This file uses no syntax that Node 12 lacks (`??`, `?.`), so that old releases get as far as this check.
-if (typeof process.getBuiltinModule !== 'function') {
-  const runtime = `Node ${process.versions.node}`
-  process.stderr.write(`ottla: this command does not run on ${runtime}. Use Node 20.19 or a later 20, or Node 22.3 or later.\n`)
+// compiled-script.ts has the same check for programs that import Ottla.
+if (Number.parseInt(process.versions.node, 10) < 26 && !process.versions['bun'] && !process.versions['deno']) {
+  process.stderr.write(`ottla: this command needs Node 26 or later, and this is Node ${process.versions.node}.\n`)
   process.exit(1)
 }
 // Everybody on the machine can read the command line of a process, so secrets are removed from it.
@@ -26,14 +25,9 @@ for (const name of ['OTTLA_BOOTSTRAP_SERVER', 'OTTLA_DATA', 'OTTLA_USER', 'OTTLA
   if ((process.env[name] || '').trim() === '') delete process.env[name]
 }
 const isStart = process.argv[2] === 'start'
-const setsThreads = isStart && !process.env['UV_THREADPOOL_SIZE']
-if (setsThreads) process.env['UV_THREADPOOL_SIZE'] = '16'
+if (isStart && !process.env['UV_THREADPOOL_SIZE']) process.env['UV_THREADPOOL_SIZE'] = '16'
 type Forked = import('node:child_process').ChildProcess[]
 const { forkMembers }: { forkMembers(args: readonly string[]): Forked } = require('./members.js')
 const forked = forkMembers(process.argv.slice(2))
-// On Windows, libuv before 1.52 sees only the variables with which the process began. The forked nodes have the threads. This process has
-// the default of 4, and the schedule of its disk must know that (src/env/real/storage/pool.ts).
-const uvMinor = Number(String(process.versions.uv).split('.')[1])
-if (setsThreads && process.platform === 'win32' && uvMinor < 52) delete process.env['UV_THREADPOOL_SIZE']
 const { commandLine }: { commandLine(isStart: boolean): { run(forked: Forked): Promise<void> } } = require('./bundled.js')
 void commandLine(isStart).run(forked)

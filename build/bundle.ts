@@ -57,7 +57,7 @@ const lateScripts: Plugin = {
 
 /** Bundles the code of the gossip thread, so that the package does not need libp2p's 107 packages. */
 async function bundleGossip(): Promise<string[]> {
-  const build = await rolldown({ cwd: ROOT, input: GOSSIP_FILE, platform: 'node', transform: { target: 'node20.19' }, onwarn: refuse })
+  const build = await rolldown({ cwd: ROOT, input: GOSSIP_FILE, platform: 'node', transform: { target: 'node26' }, onwarn: refuse })
   const file = join(BUNDLE, 'gossip.cjs')
   const { output } = await build.write({ file, format: 'cjs', minify: true, codeSplitting: false, dynamicImportInCjs: false })
   return output[0].moduleIds
@@ -71,7 +71,7 @@ async function bundleLateScript(
     cwd: ROOT,
     input: join(ROOT, 'src', source),
     platform: 'node',
-    transform: { target: 'node20.19' },
+    transform: { target: 'node26' },
     plugins: [lateScripts, sharedBy('./client.cjs')],
     onwarn: refuse,
   })

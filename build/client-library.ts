@@ -25,7 +25,7 @@ export interface ClientLibrary {
 const ENTRY = 'client-entry'
 /** Other parts import no other file of src/client (test/tidy.test.ts), so the library exports only these. */
 const ENTRANCES: readonly string[] = ['api', 'engine', 'internal', 'kafka'].map(name => `src/client/${name}.ts`)
-const OPTIONS = { platform: 'node', transform: { target: 'node20.19' } } as const
+const OPTIONS = { platform: 'node', transform: { target: 'node26' } } as const
 
 /** @param root  the folder of the project */
 export async function bundleClient(root: string, onwarn: (warning: { readonly message: string }) => void): Promise<ClientLibrary> {
@@ -137,8 +137,7 @@ export function withoutNodeRequires(code: string): string {
 }
 
 const LATE_REQUIRE = 'requireOfNode'
-/** Node 21 and other runtimes lack the function. They run no broker, but they run the client. */
-const DECLARATION = `const ${LATE_REQUIRE} = process.getBuiltinModule ?? require;\n`
+const DECLARATION = `const ${LATE_REQUIRE} = process.getBuiltinModule;\n`
 
 /** Windows has other separators. */
 function nameOf(root: string, id: string): string {

@@ -30,7 +30,7 @@ export const zstd = () => ${bytesOf(ZSTD)}`
       return source.replace(LZ4_READS_ITS_FILE, `const bytes = ${bytesOf(`${LZ4}_bg.wasm`)};`)
     },
   }
-  const build = await rolldown({ cwd: root, input: ENTRY, platform: 'node', transform: { target: 'node20.19' }, plugins: [plugin], onwarn })
+  const build = await rolldown({ cwd: root, input: ENTRY, platform: 'node', transform: { target: 'node26' }, plugins: [plugin], onwarn })
   const [{ code, moduleIds }] = (await build.generate({ format: 'cjs', comments: false, codeSplitting: false })).output
   await build.close()
   return { code, modules: [...moduleIds, join(root, ZSTD)] }

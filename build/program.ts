@@ -84,7 +84,7 @@ export async function bundleProgram(root: string, { parts, plugins, onwarn }: Op
     cwd: root,
     input: { ottla: join(root, NODE_ENTRY), tools: join(root, TOOLS_ENTRY) },
     platform: 'node',
-    transform: { target: 'node20.19' },
+    transform: { target: 'node26' },
     preserveEntrySignatures: 'allow-extension',
     // Inside one script, `import()` still delays the evaluation of a module.
     checks: { ineffectiveDynamicImport: false },

@@ -41,7 +41,7 @@ export async function bundleSimulation(root: string, onwarn: (warning: { readonl
     },
   }
   const input = join(root, SIMULATION.source)
-  const build = await rolldown({ cwd: root, input, platform: 'node', transform: { target: 'node20.19' }, plugins: [plugin], onwarn })
+  const build = await rolldown({ cwd: root, input, platform: 'node', transform: { target: 'node26' }, plugins: [plugin], onwarn })
   const { output } = await build.generate({ format: 'cjs', comments: false, codeSplitting: false, dynamicImportInCjs: false })
   await build.close()
   const [{ code, moduleIds }] = output

@@ -1,4 +1,4 @@
-// The checkout on Windows, and runtimes that cannot run a broker.
+// The checkout on Windows, and releases of Node that are too old.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -19,7 +19,7 @@ test.skipIf(!existsSync(join(ROOT, '.git')))('Git for Windows checks scripts and
   expect(stdout).toBe(paths.map(path => `${path}: eol: lf\n`).join(''))
 })
 
-test.each(['.', 'packages/kafkajs'])('`engines` of %s leaves out the releases without process.getBuiltinModule', folder => {
+test.each(['.', 'packages/kafkajs'])('`engines` of %s asks for Node 26', folder => {
   expect(manifest(folder).engines.node).toBe('>=26')
 })
 
@@ -47,25 +47,21 @@ test.skipIf(process.platform === 'win32')('without /proc, the limit of open file
 describe('on an old Node', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-runtime-'))
   const hook = join(folder, 'hook.cjs')
-  writeFileSync(hook, 'delete process.getBuiltinModule')
+  writeFileSync(hook, "Object.defineProperty(process.versions, 'node', { value: '25.9.0' })")
   afterAll(() => rmSync(folder, { recursive: true }))
   const run = (...args: string[]) => spawnSync(process.execPath, ['-r', hook, ...args], { cwd: built('.'), encoding: 'utf8' })
-  const sentence = `does not run on Node ${process.versions.node}. Use Node 20.19 or a later 20, or Node 22.3 or later.\n`
+  const sentence = 'needs Node 26 or later, and this is Node 25.9.0.'
 
   test('the command line ends with a sentence', () => {
-    expect(run('bin/ottla.js', 'start', '-n', '3')).toMatchObject({ status: 1, stdout: '', stderr: `ottla: this command ${sentence}` })
+    expect(run('bin/ottla.js', 'start', '-n', '3')).toMatchObject({ status: 1, stdout: '', stderr: `ottla: this command ${sentence}\n` })
   })
 
-  test.each([
-    "require('./index.cjs').startNode({ memory: true })",
-    `require('./index.cjs').startNode({ dataDirectory: ${JSON.stringify(folder)} })`,
-    "require('./testing.cjs').startCluster()",
-  ])('a broker in a program is refused with a sentence (%#)', start => {
-    expect(run('-e', `${start}.catch(error => console.log(error.message))`).stdout).toBe(`Ottla's broker ${sentence}`)
-  })
-
-  test('a program can still make clients', () => {
-    const program = "new (require('./kafkajs.cjs').Kafka)({ brokers: ['kafka:9092'] }).producer(); console.log('made')"
-    expect(run('-e', program)).toMatchObject({ status: 0, stdout: 'made\n' })
-  })
+  test.each(['index', 'client', 'kafkajs', 'testing', 'node-test', 'simulation', 'global-setup'])(
+    '%s.cjs throws a sentence before it loads a bundle',
+    name => {
+      const program = `try { require('./${name}.cjs') } catch (error) { console.log(error.message) }
+        console.log(Object.keys(require.cache).filter(file => /bundle.\\w+\\.cjs$/.test(file)))`
+      expect(run('-e', program).stdout).toBe(`Ottla ${sentence}\n[]\n`)
+    },
+  )
 })

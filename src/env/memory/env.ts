@@ -5,7 +5,7 @@ import { RealClock } from '../real/clock.ts'
 import { LocalNet } from '../real/local/net.ts'
 import { realLogger } from '../real/logger.ts'
 import { realObjects } from '../real/objects/door.ts'
-import { heapLimitBytes, refuseUnsupportedRuntime } from '../real/process.ts'
+import { heapLimitBytes } from '../real/process.ts'
 import { realRandom } from '../real/random.ts'
 import { MemoryDisk } from './disk.ts'
 import { MemoryKvStore } from './kv.ts'
@@ -28,7 +28,6 @@ export interface MemoryEnv extends Env {
  * It never loads `level`. Stores of objects are the real ones, because users name them.
  */
 export function memoryEnv(options: MemoryEnvOptions = {}): MemoryEnv {
-  refuseUnsupportedRuntime()
   const clock = options.clock ?? new RealClock()
   const logger = options.logger ?? realLogger()
   const disk = options.disk ?? memoryDisk(clock)

@@ -1,15 +1,5 @@
 import { tmpdir, totalmem } from 'node:os'
 
-/**
- * bin/ottla.ts makes the same check for the command line.
- * @throws Error if this runtime cannot run a node
- */
-export function refuseUnsupportedRuntime(): void {
-  if (typeof process.getBuiltinModule === 'function') return
-  const runtime = `Node ${process.versions.node}`
-  throw new Error(`Ottla's broker does not run on ${runtime}. Use Node 20.19 or a later 20, or Node 22.3 or later.`)
-}
-
 /** The runtime, if it only imitates Node. */
 export function otherRuntime(): 'Bun' | 'Deno' | undefined {
   return process.versions['bun'] ? 'Bun' : process.versions['deno'] ? 'Deno' : undefined

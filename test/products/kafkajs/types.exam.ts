@@ -38,7 +38,7 @@ function compile(program: string): { status: number | null; output: string } {
       noEmit: true,
       skipLibCheck: true,
       module: 'nodenext',
-      target: 'es2023',
+      target: 'es2025',
       allowImportingTsExtensions: true,
       types: ['node'],
       typeRoots: [join(ROOT, 'node_modules/@types')],

@@ -62,8 +62,8 @@ export function compile(files: Readonly<Record<string, string>>, o: { readonly i
 }
 
 const STRICT = {
-  target: 'ES2023',
-  lib: ['ES2023', 'ESNext.Disposable'],
+  target: 'ES2025',
+  lib: ['ES2025', 'ESNext.Disposable'],
   module: 'NodeNext',
   moduleResolution: 'NodeNext',
   types: ['node'],
