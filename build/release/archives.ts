@@ -12,7 +12,7 @@ import { ENTRY, stageProgram } from './portable-program.ts'
 /** Node has its own zstd. */
 const NATIVE_CODECS = ['snappy', 'lz4-napi', '@node-rs/crc32']
 
-/** It may be called by a symbolic link. `readlink -f` is missing before macOS 12.3, but so is Node 24. */
+/** It may be called by a symbolic link. `readlink -f` is missing before macOS 12.3, but so is Node 26. */
 const SHELL_COMMAND = `#!/bin/sh
 home=$0
 [ -L "$home" ] && home=$(readlink -f "$home")

@@ -6,7 +6,7 @@ import { createPrivateKey } from 'node:crypto'
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /**
- * libp2p has such a function too, but it fails with Node 24 and later, which refuse a key in JWK format without its public part.
+ * libp2p has such a function too, but it fails, because Node refuses a key in JWK format without its public part.
  * @param seed  32 bytes
  * @returns the seed and the public key
  */

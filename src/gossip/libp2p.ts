@@ -54,7 +54,6 @@ interface Peer {
 }
 
 export async function openLibp2p(env: Env, options: GossipNetworkOptions): Promise<GossipNetwork> {
-  withPromiseResolvers()
   const meant: Meant = new Map()
   const node = await createNode(options, meant)
   try {
@@ -336,19 +335,6 @@ function dialAddress({ host, port }: GossipAddress): string {
 
 function portOf(addresses: readonly Multiaddr[]): number {
   return Number(addresses[0]?.toOptions().port ?? 0)
-}
-
-/** `Promise.withResolvers` exists in Node from version 22 on, and a package needs it (mortice, through it-queue). */
-function withPromiseResolvers(): void {
-  const promise = Promise as unknown as { withResolvers?: () => unknown }
-  promise.withResolvers ??= () => {
-    let [resolve, reject]: unknown[] = []
-    const made = new Promise((fulfil, refuse) => {
-      resolve = fulfil
-      reject = refuse
-    })
-    return { promise: made, resolve, reject }
-  }
 }
 
 function ignore(): void {}

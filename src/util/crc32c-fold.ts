@@ -27,7 +27,7 @@ interface Exports {
   readonly memory: { readonly buffer: ArrayBuffer }
 }
 
-/** The types of Node 20 do not have it. */
+/** Node's types do not have it. */
 declare const WebAssembly: {
   Module: new (bytes: Uint8Array) => object
   Instance: new (module: object) => { exports: Exports }

@@ -21,7 +21,7 @@ test('package.json names every entry point, its types and its test runner', () =
 test.each(ENTRY_POINTS.filter(({ path, runner }) => runner === undefined && path !== './global-setup' && path !== './simulation'))(
   'import and require of $path give the same objects',
   async (entryPoint: EntryPoint) => {
-    // From Node 23 on, the default export has a second name.
+    // Node gives the default export a second name.
     const { default: required, 'module.exports': _, ...imported } = await import(built(entryFileOf(entryPoint)))
     expect(Object.keys(imported).length).toBeGreaterThan(3)
     expect(imported).toEqual({ ...required })

@@ -1,13 +1,12 @@
 // Connections whose sockets a program makes itself, for example through a proxy or with options of Node's TLS that `ClientTls` lacks.
 import { connect as connectTcp, isIP, type Socket as NodeSocket } from 'node:net'
-import type { ConnectionOptions } from 'node:tls'
+import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import type { Address } from '../../util/address.ts'
 import { connectError, connectTimeout } from '../connect-error.ts'
 import type { Clock, ConnectOptions, Net, Socket } from '../env.ts'
 import { codeOf, messageOf } from './errors.ts'
 import { HIGH_WATER_BYTES, RealSocket, SOCKET_OPTIONS } from './net.ts'
 import { clearTimeout, setTimeout } from './time.ts'
-import { connectTls } from './tls/connect.ts'
 
 /** Begins a connection, and calls `onConnect` when it is ready for use: with TLS, after the handshake. */
 export type OpenSocket = (address: Address, onConnect: () => void) => NodeSocket

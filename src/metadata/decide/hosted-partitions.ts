@@ -26,7 +26,7 @@ export function changedPartitions(
       uncleanElectionEnabled: uncleanElectionEnabled(image, context, name),
     }
     for (const partition of own) {
-      // In Node 20, a spread that adds fields is several times slower.
+      // A spread that adds fields is several times slower.
       const state = changePartition(partition, Object.assign({}, rules, eventOf(topicId, partition.partition)))
       if (state !== undefined) records.push({ type: 'partitionChanged', topicId, state })
     }

@@ -86,7 +86,7 @@ function renewed<Instance>(create: () => Instance): <T>(bytes: number, use: (ins
   }
 }
 
-/** The types of Node 20 do not have it. */
+/** Node's types do not have it. */
 declare const WebAssembly: {
   Module: new (bytes: Uint8Array) => object
   Instance: new (module: object, imports: object) => { exports: Record<string, unknown> }

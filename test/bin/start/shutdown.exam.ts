@@ -152,10 +152,7 @@ test.skipIf(process.platform !== 'linux')('a second SIGTERM ends a node whose fl
     await expect.poll(() => running.err).toContain('began to stop')
     expect(writer.frames).toHaveLength(1)
     running.child.kill('SIGTERM')
-    // Before Node 22.15, a signal is the only way to end without the pool.
-    await expect
-      .poll(() => running.child.exitCode ?? running.child.signalCode, { timeout: 20_000 })
-      .toBe('execve' in process ? 143 : 'SIGKILL')
+    await expect.poll(() => running.child.exitCode ?? running.child.signalCode, { timeout: 20_000 }).toBe(143)
   } finally {
     running.child.kill('SIGKILL')
     heal()

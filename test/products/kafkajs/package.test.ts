@@ -15,7 +15,7 @@ test('import and require give the names of kafkajs', () => {
     import * as imported from ${JSON.stringify(pathToFileURL(join(FOLDER, manifest.main)))}
     import { createRequire } from 'node:module'
     const required = createRequire(import.meta.url)(${JSON.stringify(join(FOLDER, manifest.main))})
-    // Node 24 adds the whole module under this name.
+    // Node adds the whole module under this name.
     const names = Object.keys(imported).filter(name => name !== 'default' && name !== 'module.exports')
     console.log(JSON.stringify({ names, areSame: names.every(name => imported[name] === required[name]) }))`
   const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', program], { encoding: 'utf8' })

@@ -85,7 +85,7 @@ describe('JavaScript', () => {
       {
         'main.mjs': `#!/usr/bin/env node
           import { createRequire } from 'node:module'
-          ;import a from './a.json' with { type: 'json' }; import b from './a.json' assert { type: 'json' }
+          ;import a from './a.json' with { type: 'json' }; import b from './a.json' with { type: 'json' }
           const { isMain } = await import(\`./\${'other'}.mjs\`)
           saw([import.meta.main, isMain, a === b, a === createRequire(import.meta.url)('./a.json'), typeof require,
             import.meta.resolve('./main.mjs') === import.meta.url])`,

@@ -79,7 +79,7 @@ test('a lean process gets more space for young objects only while it is busy', a
     console.log(JSON.stringify(sizes))`
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])
   const [lean, busy] = JSON.parse(stdout) as [number, number]
-  // The size is V8's choice: 2 MiB in Node 20, 1 to 3 MiB in Node 26. Without the limit, the same work takes it to 16 MiB or more.
+  // The size is V8's choice: 1 to 3 MiB. Without the limit, the same work takes it to 16 MiB or more.
   expect(lean).toBeLessThan(8)
   expect(busy).toBeGreaterThanOrEqual(16)
 })

@@ -1,7 +1,7 @@
 // Tells whether a call comes from the program's own function for records, as in `each: async () => { … await consumer.close() }`.
 // `close` waits for that function, so the function must not wait for `close`.
-// Fact: the stack of an error names the functions that await the present one. Following the calls with AsyncLocalStorage would double the
-// cost of every `await` in the process (Node 20).
+// Fact: the stack of an error names the functions that await the present one. AsyncLocalStorage would also follow work that the
+// function has started and does not await.
 import type { Random } from '../../../env/env.ts'
 
 export class OwnCalls {

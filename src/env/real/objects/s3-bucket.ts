@@ -155,8 +155,6 @@ export class S3Bucket {
           if (!outgoing.writableFinished) outgoing.destroy()
         })
       })
-      // This is the agent's default, but Node 20 ignores it with TLS (../tls/connect.ts).
-      outgoing.setNoDelay(true)
       outgoing.on('error', reject)
       outgoing.on('timeout', () => outgoing.destroy(new EnvError('ETIMEDOUT', `the server sent nothing for ${silenceMs / 1000} s`)))
       sendBody(outgoing, body, silenceMs)

@@ -1,6 +1,6 @@
 // The size of the blocks that `statfs` counts. On Linux that is `frsize`, and `bsize` is the best size of a transfer. They differ on the
 // bind mounts of Docker Desktop, Colima and Podman (virtiofs), where `bsize` is 256 times larger.
-// Node has `frsize` in later releases of 24, and not in 20 or 22. There the size follows from the total that `df` prints.
+// The first releases of Node 26 lack `frsize`. There the size follows from the total that `df` prints.
 
 /** The fields of `statfs` that matter here. */
 export interface Counted {

@@ -14,10 +14,9 @@ export function exitProcess(exitCode: number, hungAtMs = performance.now() + HUN
   if (POOL_JOBS.runningCount === 0) process.exit(exitCode)
   if (performance.now() < hungAtMs) return void setTimeout(exitProcess, POLL_MS, exitCode, hungAtMs)
   process.emit('exit', exitCode)
-  // Since Node 22.15. It keeps the exit code, and also ends process 1 of a container, which its own signals do not.
-  const { execve } = process as { execve?: (file: string, args: string[], variables: object) => never }
+  // `execve` keeps the exit code, and also ends process 1 of a container, which its own signals do not. Windows and Deno lack it.
   const variables = { ...process.env, NODE_OPTIONS: '', NODE_CHANNEL_FD: '' }
-  if (process.platform !== 'win32') execve?.(process.execPath, [process.execPath, '-e', `process.exit(${exitCode})`], variables)
+  if (process.platform !== 'win32') process.execve?.(process.execPath, [process.execPath, '-e', `process.exit(${exitCode})`], variables)
   // For systemd, an end by SIGTERM is a success.
   process.removeAllListeners('SIGTERM')
   process.kill(process.pid, exitCode === 0 ? 'SIGTERM' : 'SIGKILL')

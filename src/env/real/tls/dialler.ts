@@ -1,10 +1,9 @@
 // TLS for a connection that we open.
 import { isIP, type TcpNetConnectOpts } from 'node:net'
-import type { TLSSocket } from 'node:tls'
+import { connect as connectTls, type TLSSocket } from 'node:tls'
 import { formatAddress } from '../../../util/address.ts'
 import { type ClientTls, type ConnectOptions, EnvError } from '../../env.ts'
 import { codeOf } from '../errors.ts'
-import { connectTls } from './connect.ts'
 import { clientPsk, isDistrust, reasonOf, secureContext } from './keys.ts'
 import { subjectOf } from './subject.ts'
 

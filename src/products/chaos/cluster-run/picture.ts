@@ -1,6 +1,5 @@
 // Draws a run as SVG: acknowledged writes per time, and below them what each node led and which faults hit it.
 // The colours work on light and dark pages. Does no I/O.
-import { grouped } from '../../../util/grouped.ts'
 import { stateOf } from '../../testing/faults/table.ts'
 import type { Lead, RunRecord, Struck } from './record.ts'
 import { headline, objections } from './report-text.ts'
@@ -54,7 +53,7 @@ export function picture(record: RunRecord): string {
   // A run without faults uses an existing cluster, whose nodes are not known.
   const lanes = leads.length === 0 ? 0 : (controller ?? nodes)
   const kindsTop = laneTop(lanes + 1)
-  const kinds = [...grouped(anomalies, ({ kind }) => kind)]
+  const kinds = [...Map.groupBy(anomalies, ({ kind }) => kind)]
   const bottom = kindsTop + kinds.length * 20
 
   const band = (fault: Struck, cssClass: string, top: number, height: number) =>

@@ -1,5 +1,4 @@
 // A finished `ottla chaos run` in words, for the terminal, the page and the picture. Does no I/O.
-import { grouped } from '../../../util/grouped.ts'
 import { counted, verb } from '../../../util/words.ts'
 import type { ToldFault } from '../../operations/drawing/cluster-frame.ts'
 import { listed } from '../../operations/state/words.ts'
@@ -55,7 +54,7 @@ export function storyOf(struck: Struck, { controller }: Pick<RunRecord, 'control
     const victim = `${node === controller ? 'node' : 'broker'} ${node}, ${titles.join(' and ') || 'a follower'},`
     return sentenceOf(blowOf(fault), victim).replace(/,$/, '')
   }
-  const alike = grouped(roles, ({ node, role, successor }) => `${role} ${successor?.node} ${successor?.node === node}`)
+  const alike = Map.groupBy(roles, ({ node, role, successor }) => `${role} ${successor?.node} ${successor?.node === node}`)
   return {
     atMs: fromMs,
     name: `${fault} for ${seconds(overMs - fromMs)}`,
@@ -81,7 +80,7 @@ function partitionsOf(roles: readonly Role[]): string {
 }
 
 export function anomalyLines(anomalies: readonly Anomaly[]): string[] {
-  return [...grouped(anomalies, ({ kind }) => kind)].flatMap(([kind, same]) => {
+  return [...Map.groupBy(anomalies, ({ kind }) => kind)].flatMap(([kind, same]) => {
     const shown = same.slice(0, MOST_SHOWN).map(({ what }) => `${kind}: ${what}`)
     return same.length > MOST_SHOWN ? [...shown, `${kind}: and ${same.length - MOST_SHOWN} more`] : shown
   })

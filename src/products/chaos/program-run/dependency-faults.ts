@@ -193,8 +193,7 @@ export async function leaveWithoutResponse(testbed: Testbed, profile: Profile): 
 function holdOperations(testbed: Testbed, profile: Profile, kind: DependencyKind): Refused {
   const senders: Supervised[] = []
   const { waiting, end } = beginBacklog(testbed, profile)
-  let release!: () => void
-  const until = new Promise<void>(resolve => (release = resolve))
+  const { promise: until, resolve: release } = Promise.withResolvers<void>()
   testbed.log.note({ type: 'fault', kind, text: DEPENDENCIES[kind].hanging })
   testbed.connections.rules.set(kind, ({ step }, sender) => {
     if (step !== 'write') return undefined

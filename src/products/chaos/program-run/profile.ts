@@ -1,6 +1,5 @@
 // The program as the run without faults has shown it. Experiments aim by it, and take their time limits from it.
 
-import { grouped } from '../../../util/grouped.ts'
 import type { DependencyKind } from '../dependencies/dependency.ts'
 import type { Place } from '../state/places.ts'
 import { isOfStreams } from '../story/clients.ts'
@@ -76,13 +75,13 @@ const ROUND_MS = 200
 export function habitsOf(events: readonly LogEvent[]): Omit<Profile, keyof Course | 'stuckMs' | 'startMs' | 'latencyMs'> {
   const writes = eventsOf(events, 'write')
   const countOf = (ofTopic: typeof writes) => ofTopic.reduce((sum, { records }) => sum + records.length, 0)
-  const byTopic = [...grouped(writes, ({ topic }) => topic)].sort(([, a], [, b]) => countOf(b) - countOf(a))
+  const byTopic = [...Map.groupBy(writes, ({ topic }) => topic)].sort(([, a], [, b]) => countOf(b) - countOf(a))
   return {
     commitMs: commitMsOf(events),
     targets: { postgres: targetsOf(events, 'statement'), http: targetsOf(events, 'call'), proxy: proxyTargetsOf(events) },
-    commitSpan: Math.max(0, ...[...grouped(eventsOf(events, 'commit'), place => partitionOf({ place })).values()].map(spanOf)),
+    commitSpan: Math.max(0, ...[...Map.groupBy(eventsOf(events, 'commit'), place => partitionOf({ place })).values()].map(spanOf)),
     writes: byTopic.map(([topic]) => topic),
-    writtenPartitionCount: grouped(writes, place => partitionOf({ place })).size,
+    writtenPartitionCount: Map.groupBy(writes, place => partitionOf({ place })).size,
     writesGetAnswers: writes.some(({ acks }) => acks !== 0),
     hasGroup: eventsOf(events, 'member').some(({ change }) => change === 'join'),
     isStreams: writes.some(({ client }) => isOfStreams(client)),
@@ -100,7 +99,7 @@ function targetsOf(events: readonly LogEvent[], type: 'statement' | 'call'): str
   const done = eventsOf(events, type)
     .filter(({ subject, atMs, ids = [] }) => subject !== undefined && (ids.length > 0 || atMs >= sinceMs))
     .filter(each => (each.type === 'call' ? (each.status ?? 500) < 300 : each.error === undefined && each.rowCount !== 0))
-  const kinds = [...grouped(done, ({ subject }) => subject!).values()]
+  const kinds = [...Map.groupBy(done, ({ subject }) => subject!).values()]
   const withIds = kinds.filter(all => all.some(({ ids = [] }) => ids.length > 0))
   const repeated = kinds.filter(({ length }) => length > 1)
   const usual = [...withIds.filter(all => repeated.includes(all)), ...withIds, ...repeated]

@@ -57,8 +57,8 @@ const killAfterRequest: Run = atEachRequest('after commit', ({ supervisor }, { s
 
 const killWhileRequestHangs: Run = atEachRequest('write', (testbed, { request: { ids }, sender }, profile) => {
   const backlog = beginBacklog(testbed, profile)
-  let release!: () => void
-  const fault: Fault = { type: 'hang', until: new Promise(resolve => (release = resolve)) }
+  const { promise: until, resolve: release } = Promise.withResolvers<void>()
+  const fault: Fault = { type: 'hang', until }
   testbed.log.note({ type: 'fault', kind: 'proxy', text: DEPENDENCIES.proxy.hanging })
   const held = {
     senders: [sender],

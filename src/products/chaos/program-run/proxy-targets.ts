@@ -1,7 +1,6 @@
 // Finds the requests to the servers of `--proxy` that are the program's work, in the log of the run without faults. Pure.
 // A connection alone proves nothing: a driver may ask the server for its peers, and then send its work to those.
 
-import { grouped } from '../../../util/grouped.ts'
 import { type EventOf, eventsOf, type LogEvent } from '../story/events.ts'
 
 /** Encrypted bytes may hold an id or two by chance. */
@@ -17,5 +16,5 @@ export function proxyTargetsOf(events: readonly LogEvent[]): string[] {
   const isWork = (all: readonly EventOf<'exchange'>[]) =>
     new Set(all.flatMap(({ inputs }) => inputs)).size >= LEAST_INPUTS || all.length * INPUTS_PER_REQUEST >= inputCount
   const exchanges = eventsOf(events, 'exchange').filter(({ atMs }) => atMs >= sinceMs)
-  return [...grouped(exchanges, ({ subject }) => subject)].flatMap(([subject, all]) => (isWork(all) ? subject : []))
+  return [...Map.groupBy(exchanges, ({ subject }) => subject)].flatMap(([subject, all]) => (isWork(all) ? subject : []))
 }

@@ -4,7 +4,6 @@
 // - A difference is confirmed by a further reference in the other order, which may show more noise.
 import { requestDirectly } from '../../../broker/direct-requests.ts'
 import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
-import { grouped } from '../../../util/grouped.ts'
 import { type Viewing, type Views, viewsOf } from '../state/noise.ts'
 import { type ReferencePair, restrictedTo } from '../state/state.ts'
 import { BROKERS_MS, patienceMs } from './aiming.ts'
@@ -164,7 +163,7 @@ async function replay(
 /** The last input comes alone, so that the two orders are sure to end differently. */
 async function playMixed(testbed: Testbed, profile: Profile, slots: readonly Slot[]): Promise<void> {
   const size = slots.at(-1)?.position || 1
-  for (const round of grouped(slots.slice(0, -1), ({ position }) => String(Math.floor((ROUNDS * position) / size))).values()) {
+  for (const round of Map.groupBy(slots.slice(0, -1), ({ position }) => String(Math.floor((ROUNDS * position) / size))).values()) {
     testbed.flow.play(round)
     await testbed.wait('its input', 1)
   }
@@ -173,7 +172,7 @@ async function playMixed(testbed: Testbed, profile: Profile, slots: readonly Slo
 }
 
 async function playReversed(testbed: Testbed, profile: Profile, slots: readonly Slot[]): Promise<void> {
-  for (const partition of [...grouped(slots, ({ lane }) => String(lane)).values()].reverse()) {
+  for (const partition of [...Map.groupBy(slots, ({ lane }) => String(lane)).values()].reverse()) {
     await letFinish(testbed, profile)
     testbed.flow.play(partition)
   }

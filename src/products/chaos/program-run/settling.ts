@@ -1,7 +1,6 @@
 // Waits for the final state of a program whose input has stopped.
 // A reference needs the program's port and its store, so it runs only after the experiment. Whether work is outstanding must show
 // without it: an input lacks an output, its rows are not yet as those of its line usually are, or it waits in a queue.
-import { grouped } from '../../../util/grouped.ts'
 import { duration } from '../../../util/words.ts'
 import { rowText } from '../state/differences.ts'
 import { type Views, viewed } from '../state/noise.ts'
@@ -150,7 +149,7 @@ function isDead({ ledger: { tally } }: Testbed, { expectations }: Profile, id: s
 
 /** The places in which the rows of some input are not yet as usual. */
 function placesBehind(testbed: Testbed, profile: Profile, { habits, rows, inputs }: Progress): string[] {
-  const byInput = grouped(rows, ({ ids }) => String(ids))
+  const byInput = Map.groupBy(rows, ({ ids }) => String(ids))
   const places = inputs.flatMap(input => {
     const own = byInput.get(input.id) ?? []
     const [facts, usual] = [new Set(factsOf(own)), habits?.shapes.get(kindOf(input)) ?? []]
@@ -170,7 +169,7 @@ export function finishingHabitsOf(runs: readonly [Settled, Settled], views: View
   const steady = (rows: readonly StateRow[]) => viewed(rows, views, statements)
   const shapes = new Map<string, readonly string[]>()
   for (const { rows, inputs, unfinished } of runs) {
-    const byInput = grouped(steady(rows), ({ ids }) => String(ids))
+    const byInput = Map.groupBy(steady(rows), ({ ids }) => String(ids))
     for (const input of inputs.filter(({ id }) => !unfinished.includes(id))) {
       const facts = factsOf(byInput.get(input.id) ?? [])
       shapes.set(kindOf(input), shapes.get(kindOf(input))?.filter(fact => facts.includes(fact)) ?? facts)

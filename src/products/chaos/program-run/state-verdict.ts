@@ -1,5 +1,4 @@
 // The second half of a verdict. If the ids show no loss (verdict.ts), the final state must be that of a reference with the same input.
-import { grouped } from '../../../util/grouped.ts'
 import { some, verb } from '../../../util/words.ts'
 import { differenceText, noiseNames } from '../state/difference-text.ts'
 import { viewsOf } from '../state/noise.ts'
@@ -59,7 +58,7 @@ function endingOf(testbed: Testbed, references: References, state: FinalState, o
   const { expectations } = references.profile
   const inputs = [...tally.inputs.filter(({ isAborted }) => !isAborted), ...refused.filter(({ id }) => tally.byId.has(id))]
   const judged = inputs.filter(input => !open.includes(input))
-  const deliveries = [...grouped(testbed.since(0, 'delivery'), place => partitionOf({ place })).values()]
+  const deliveries = [...Map.groupBy(testbed.since(0, 'delivery'), place => partitionOf({ place })).values()]
   return {
     testbed,
     references,

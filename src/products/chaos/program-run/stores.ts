@@ -2,7 +2,6 @@
 // - ids vanish from it, as from an outbox, or from a row that the next input overwrites;
 // - it is written and shows no id, as a sum, or an outbox that is emptied faster than Ottla reads;
 // - equal inputs have different counts in it, or it only serves lookups, while another place shows these inputs.
-import { grouped } from '../../../util/grouped.ts'
 import { isLookup, isStore } from '../dependencies/dependency.ts'
 import { CHECKED, kindOfPlace, type Place, placeOf, type Statements, suggestionOf } from '../state/places.ts'
 import type { FinalState } from '../state/state.ts'
@@ -13,7 +12,7 @@ import { countsByTopic, kindOf, type Sent, type Tally } from './tally.ts'
 /** The stores in which some id has fewer outputs than at the reading before. */
 export function shrunkStores(before: readonly Output[], after: readonly Output[]): string[] {
   const byStoreAndId = (outputs: readonly Output[]) =>
-    grouped(
+    Map.groupBy(
       outputs.filter(({ store }) => store !== undefined),
       ({ id, store }) => `${store} ${id}`,
     )
@@ -31,7 +30,7 @@ export function unsteadyStores(
   const reached = [...countsByTopic(outputs).keys()]
   const isResult = (place: string) =>
     !isLookup(place) && (isStore(place) ? isUsualStore(place, statements) : suggestionOf(place, statements) === 'result')
-  const varying = [...grouped(judged, kindOf).values()].flatMap(inputs => {
+  const varying = [...Map.groupBy(judged, kindOf).values()].flatMap(inputs => {
     const counts = inputs.map(({ id }) => countsByTopic(byId.get(id) ?? []))
     const varies = (place: string) => counts.some(each => each.get(place) !== counts[0]!.get(place))
     const isShown = [...counts[0]!.keys()].some(place => isResult(place) && !varies(place))

@@ -1,6 +1,5 @@
 // Recognizes results that hold no ids, such as a balance or a count by key. Only a comparison can judge them.
 
-import { grouped } from '../../../util/grouped.ts'
 import { isStore } from '../dependencies/dependency.ts'
 import { differencesOf, rowText } from '../state/differences.ts'
 import { numberOf } from '../state/fields.ts'
@@ -21,7 +20,7 @@ const POLL_MS = 500
 export function watchForSums({ ledger, offsets, settings, nowMs }: Testbed): (empty: readonly string[]) => string[] | undefined {
   const textsOf = () => {
     const shared = ledger.state().rows.filter(({ ids, place }) => ids.length === 0 || ledger.shrunk.has(place))
-    return new Map([...grouped(shared, ({ place }) => place)].map(([place, rows]) => [place, rows.map(rowText).sort().join()]))
+    return new Map([...Map.groupBy(shared, ({ place }) => place)].map(([place, rows]) => [place, rows.map(rowText).sort().join()]))
   }
   const [earlier, changing] = [textsOf(), new Set<string>()]
   let [polledMs, passedMs]: [number, number | undefined] = [0, undefined]

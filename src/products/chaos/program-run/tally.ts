@@ -1,5 +1,4 @@
 // Counts the outputs of each input, and compares them with those that its line of the sample gave without faults.
-import { grouped } from '../../../util/grouped.ts'
 import { CHECKED, countText, namesErrors, type Place } from '../state/places.ts'
 import type { Findings } from './result.ts'
 import type { Input, Output, Position } from './subject.ts'
@@ -42,7 +41,7 @@ export interface Tally {
 }
 
 export function tallyOf(inputs: readonly Sent[], outputs: readonly Output[], placeOf: Tally['placeOf']): Tally {
-  return { inputs, outputs, placeOf, byId: grouped(outputs, ({ id }) => id) }
+  return { inputs, outputs, placeOf, byId: Map.groupBy(outputs, ({ id }) => id) }
 }
 
 /** Adds an input before those of its partition with higher offsets. After a retry, writes can be acknowledged out of order. */
@@ -69,7 +68,7 @@ export function kindOf({ line, place }: { readonly line: number; readonly place?
 /** A line of which some inputs have an output is expected to give one always. */
 export function learnExpectations(inputs: readonly Sent[], { byId }: Tally): Expectations {
   const expectations = new Map<string, Expectation>()
-  for (const [kind, ofKind] of grouped(inputs, kindOf)) {
+  for (const [kind, ofKind] of Map.groupBy(inputs, kindOf)) {
     const handled = ofKind.map(({ id }) => byId.get(id) ?? []).filter(outputs => outputs.length > 0)
     const counts = handled.map(countsByTopic)
     const topics = new Set(counts.flatMap(each => [...each.keys()]))
@@ -162,7 +161,7 @@ export function findingsOf(
     inputs: judged.length,
     outputs: judged.reduce((sum, input) => sum + outputsOf(input).length, 0),
     outputsByTopic: Object.fromEntries(countsByTopic(judged.flatMap(outputsOf))),
-    deadLetters: Object.fromEntries([...grouped(deadLetters, String)].map(([place, { length }]) => [place, length])),
+    deadLetters: Object.fromEntries([...Map.groupBy(deadLetters, String)].map(([place, { length }]) => [place, length])),
     missing: ids(judged.filter(input => !isHandled(input, tally, o.expectations))),
     twice: ids(judged.filter(isTwice)),
     aborted: ids(tally.inputs.filter(input => input.isAborted && outputsOf(input).length > 0)),
@@ -205,12 +204,12 @@ function sequencesOf(judged: readonly Sent[], { outputs, byId }: Tally): { reado
       if (own === undefined || inTopic[0] !== output || inTopic.some(each => partitionOf(each) !== partitionOf(output))) return []
       return [{ id: output.id, rank: own.rank, way: `${partitionOf(own.input)} ${partitionOf(output)}` }]
     })
-  return [...grouped(firsts, ({ way }) => way).values()]
+  return [...Map.groupBy(firsts, ({ way }) => way).values()]
 }
 
 export const placeNameOf = ({ place, store }: Output): string => place?.topic ?? store ?? CHECKED
 
 /** The outputs of `--check` count under `CHECKED`. */
 export function countsByTopic(outputs: readonly Output[]): Map<string, number> {
-  return new Map([...grouped(outputs, placeNameOf)].map(([topic, { length }]) => [topic, length]))
+  return new Map([...Map.groupBy(outputs, placeNameOf)].map(([topic, { length }]) => [topic, length]))
 }

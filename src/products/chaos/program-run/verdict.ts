@@ -12,7 +12,6 @@
 // - no judged input has got an output for a quiet time, and an input from after that time has come out. So a busy machine, on which the
 //   program stands still, makes the wait longer
 
-import { grouped } from '../../../util/grouped.ts'
 import { duration, some } from '../../../util/words.ts'
 import { placeName } from '../state/places.ts'
 import type { Differing } from '../story/state-story.ts'
@@ -210,7 +209,7 @@ function newestMs(inputs: readonly Sent[], time: 'firstMs' | 'lastMs', { seen, l
 function throughMs(facts: VerdictEvidence): number {
   const later = facts.tally.inputs.filter(input => isLater(input, facts))
   const firstMs = (inputs: readonly Sent[]) => inputs.reduce((first, { id }) => Math.min(first, facts.seen.get(id)!.firstMs), Infinity)
-  return Math.max(...[...grouped(later, partitionOf).values()].map(firstMs))
+  return Math.max(...[...Map.groupBy(later, partitionOf).values()].map(firstMs))
 }
 
 function isLater(input: Sent, { liftedMs, seen, tally, expectations }: VerdictEvidence): boolean {

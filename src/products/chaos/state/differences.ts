@@ -1,5 +1,4 @@
 // Finds the rows in which two states differ, and pairs those that are two forms of one row. Pure.
-import { grouped } from '../../../util/grouped.ts'
 import { numberOf, valueIn } from './fields.ts'
 import { ANY_VALUE } from './noise.ts'
 import type { Fields, StateRow } from './state.ts'
@@ -39,7 +38,7 @@ function identityOf(row: StateRow): string {
 }
 
 function matched(actual: readonly StateRow[], expected: readonly StateRow[], textOf: (row: StateRow) => string) {
-  const open = grouped(expected, textOf)
+  const open = Map.groupBy(expected, textOf)
   const [pairs, extra]: [[StateRow, StateRow][], StateRow[]] = [[], []]
   for (const row of actual) {
     const partner = open.get(textOf(row))?.shift()

@@ -3,7 +3,6 @@
 // Rows need not be matched for that. Fields join one by one, for as long as both runs of each pair still have the same bag of rows.
 // Example: one run has (order 1, paid, serial 1), (order 2, paid, serial 2), and the other has the serials the other way round.
 // The input and the status join. With the serial, the bags would differ, so it is noise.
-import { grouped } from '../../../util/grouped.ts'
 import { numberOf, rounded, valueIn } from './fields.ts'
 import { isIgnored, kindOfPlace, type Statements } from './places.ts'
 import type { Fields, ReferencePair, StateRow } from './state.ts'
@@ -40,7 +39,7 @@ const NEAR_MS = 2 * 86_400_000
 const LEAST_SEQUENCE = 12
 
 export function viewsOf(pairs: readonly ReferencePair[], viewing: Viewing): Views {
-  const runs = pairs.flat().map(({ rows }) => grouped(rows, ({ place }) => place))
+  const runs = pairs.flat().map(({ rows }) => Map.groupBy(rows, ({ place }) => place))
   const places = [...new Set(runs.flatMap(run => [...run.keys()]))]
   const runsOf = (place: string) => runs.map(run => run.get(place) ?? [])
   return new Map(places.map(place => [place, viewOf(runsOf(place), viewing)]))
@@ -125,7 +124,7 @@ export function isRecent(value: string | null, wallMs: number): boolean {
 
 /** The rows as they are compared: without noise, without the fields of `--ignore`, and without fields that are not set. */
 export function viewed(rows: readonly StateRow[], views: Views, statements: Statements): StateRow[] {
-  return [...grouped(rows, ({ place }) => place)].flatMap(([place, all]) => {
+  return [...Map.groupBy(rows, ({ place }) => place)].flatMap(([place, all]) => {
     // In a place that the references left empty, a row without an input may come from a slow timer.
     const view = views.has(place) ? views.get(place) : all.every(({ ids }) => ids.length > 0) && PLAIN
     if (!view) return []
@@ -158,7 +157,7 @@ export function lastOfKeys(rows: readonly StateRow[]): StateRow[] {
 }
 
 function totalsOf(rows: readonly StateRow[], by: readonly string[]): StateRow[] {
-  return [...grouped(rows, ({ fields }) => valuesText(fields, by)).values()].map(group => {
+  return [...Map.groupBy(rows, ({ fields }) => valuesText(fields, by)).values()].map(group => {
     const { place, fields, key } = group[0]!
     const entries = Object.entries(fields).flatMap(([name, value]) => {
       if (by.includes(name)) return [[name, value]]

@@ -224,7 +224,7 @@ function hasUnusualWrite({ place, ids }: Difference, comparison: Comparison): bo
 function hasWritten({ writes }: FinalState, name: string, { place, ids, actual }: Difference): boolean {
   const value = valueIn(actual!, name)
   if (!value) return false
-  const word = new RegExp(String.raw`(?<![\w.$-])${value.slice(0, 200).replace(/\W/g, '\\$&')}(?![\w.])`)
+  const word = new RegExp(String.raw`(?<![\w.$-])${RegExp.escape(value.slice(0, 200))}(?![\w.])`)
   return writes.some(write => write.changes[place] && write.ids.includes(ids[0]!) && word.test(write.text))
 }
 

@@ -1,6 +1,5 @@
 // The evidence of the wire: which writes are missing or repeated, beside those of the reference. Pure.
 // A count is evidence only if runs without faults agree on it: batches change the number of writes, and a limit changes who gets one.
-import { grouped } from '../../../util/grouped.ts'
 import { isRequestSubject } from '../dependencies/tcp/requests.ts'
 import type { Comparison, FinalState, StateWrite } from './state.ts'
 
@@ -38,15 +37,15 @@ export function writeCountsOf(place: string, o: Comparison): WriteCounts {
   const total = (writes: Writes) => writes.reduce((sum, { changes }) => sum + changes[place]!, 0)
   const usual = [...new Set(expected.map(({ subject }) => subject))]
   // The first input of an account or a time window inserts its row, and the others update it. Such writes are counted together.
-  const groups = [...grouped(usual, subject => (hasSameInputs([subject]) && !o.views.get(place)?.totalsBy ? subject : '')).values()].filter(
-    hasSameInputs,
-  )
+  const groups = [
+    ...Map.groupBy(usual, subject => (hasSameInputs([subject]) && !o.views.get(place)?.totalsBy ? subject : '')).values(),
+  ].filter(hasSameInputs)
   const [miscounts, uncounted]: [Miscount[], string[]] = [[], []]
   for (const subjects of groups) {
     const [own, wanted] = [among(subjects, actual), among(subjects, expected)]
-    const ownById = grouped(idsOf(own), String)
+    const ownById = Map.groupBy(idsOf(own), String)
     if ([...own, ...wanted].every(({ ids }) => ids.length === 1) && agree(subjects, idsOf))
-      for (const [id, { length }] of grouped(idsOf(wanted), String))
+      for (const [id, { length }] of Map.groupBy(idsOf(wanted), String))
         miscounts.push({ subjects, id, excess: (ownById.get(id)?.length ?? 0) - length })
     else if (agree(subjects, total)) miscounts.push({ subjects, id: undefined, excess: total(own) - total(wanted) })
     else uncounted.push(...subjects)
@@ -61,7 +60,7 @@ const idsOf = (writes: readonly StateWrite[]): string[] => writes.flatMap(({ ids
 /** For a server of `--proxy`. Reads count too, so a count means something only for an input whose line of `--check` differs. */
 export function requestMiscountsOf(id: string, { actual, expected }: Comparison): Miscount[] {
   const requests = ({ writes }: FinalState) => writes.filter(({ subject, ids }) => isRequestSubject(subject) && ids.includes(id))
-  return [...grouped(requests(expected), ({ subject }) => subject)].flatMap(([subject, usual]) => {
+  return [...Map.groupBy(requests(expected), ({ subject }) => subject)].flatMap(([subject, usual]) => {
     const own = requests(actual).filter(each => each.subject === subject)
     const excess = Math.min(own.filter(each => each.isCommitted).length - usual.length, own.at(-1)?.isCommitted === false ? -1 : Infinity)
     return excess === 0 ? [] : { subjects: [subject], id, excess }
@@ -102,7 +101,7 @@ export function cameAgain(failed: StateWrite, place: string, { miscounts, counte
   for (const side of ids.length > 0 || (isCounted && !o.hasRedelivery) ? [0] : [0, -1, 1]) {
     const inputsIn = ({ writes }: FinalState) => inputsOf(subject, writes, side)
     const isSteady = o.pairs.every(([first, second]) => String(inputsIn(first)) === String(inputsIn(second)))
-    const [done, wanted] = [grouped(inputsIn(o.actual), String), grouped(inputsIn(o.expected), String)]
+    const [done, wanted] = [Map.groupBy(inputsIn(o.actual), String), Map.groupBy(inputsIn(o.expected), String)]
     const isDone = (id: string) =>
       o.dead.has(id) || (done.get(id)?.length ?? 0) >= Math.min(wanted.get(id)?.length ?? 0, isSteady ? Infinity : 1)
     if (ids.length > 0 || (isSteady && wanted.size > 0)) return (ids.length > 0 ? ids : [...wanted.keys()]).every(isDone)

@@ -1,5 +1,4 @@
 // The evidence for the rows of causes.ts that concern a server of `--proxy`. The log shows which requests arrived, and not what they did.
-import { grouped } from '../../../util/grouped.ts'
 import { type EventOf, eventsOf } from './events.ts'
 import { hasFailed, isAcknowledged, type RecordHistory } from './life.ts'
 
@@ -18,7 +17,7 @@ export function marksBeforeWork({ facts, effects, deliveries, writes, outputs }:
 
 /** True if a process has lost a response, and has sent more without getting a record again. A sum or TLS hides which record it was. */
 export function repeatsRequest(life: RecordHistory): boolean {
-  return [...grouped(life.facts.of('exchange'), ({ server }) => server).values()].some(exchanges => repeatsAmong(exchanges, life))
+  return [...Map.groupBy(life.facts.of('exchange'), ({ server }) => server).values()].some(exchanges => repeatsAmong(exchanges, life))
 }
 
 function repeatsAmong(exchanges: readonly EventOf<'exchange'>[], { facts, record, deliveries }: RecordHistory): boolean {

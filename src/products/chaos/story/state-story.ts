@@ -1,6 +1,5 @@
 // The story of a state that differs from its reference: the faults, and the writes that led to the difference.
 
-import { grouped } from '../../../util/grouped.ts'
 import { counted } from '../../../util/words.ts'
 import { comparedRows } from '../state/difference-text.ts'
 import { aliasesOf, kindOfPlace, placeName } from '../state/places.ts'
@@ -62,7 +61,7 @@ function explained(events: readonly LogEvent[], { findings, writes }: Differing,
 /** Gives a write without an id, such as that of a sum, the ids of its transaction. Then the story of its input tells of it. */
 export function withIdsOfTransactions(events: readonly LogEvent[]): LogEvent[] {
   const current = new Map<unknown, string>()
-  const transactions = grouped(eventsOf(events, 'statement'), ({ connection, sql, atMs }) => {
+  const transactions = Map.groupBy(eventsOf(events, 'statement'), ({ connection, sql, atMs }) => {
     if (BORDER.test(sql)) current.set(connection, /^\s*(begin|start)/i.test(sql) ? `${connection} ${atMs}` : '')
     return current.get(connection) ?? ''
   })

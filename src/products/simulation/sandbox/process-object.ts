@@ -1,6 +1,5 @@
 // Stand-ins for the functions of `process` that listen, signal and end, and for all that measures the real process or machine.
 
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { readFileSync } from 'node:fs'
 import os from 'node:os'
 import { parseEnv } from 'node:util'
@@ -69,14 +68,7 @@ export function ofProcess(runnersExitCode: typeof process.exitCode): StandIns {
   return [
     [process, { ...Object.fromEntries(ofListeners), exit, reallyExit: end, abort, kill, dlopen, execve, loadEnvFile }],
     ...[...new Set([process, realProcess()])].map(owner => [owner, { emit }] as const),
-    [AsyncLocalStorage.prototype, { run: ownStorage, enterWith: ownStorage }],
   ]
-}
-
-/** Before Node 24, each storage that was used stays in a list, and slows every promise down until it is disabled. */
-const ownStorage: Simulated = ({ sandbox, identity }, _, { self, original }) => {
-  if (self.enabled === false && identity?.hasOwnModules) sandbox.atClose(() => self.disable())
-  return original()
 }
 
 /** Health checks and metrics report these numbers, and some servers shed load by them. A simulated machine is idle. */

@@ -1,6 +1,6 @@
 // Work that Node does in its thread pool: files, asynchronous crypto, compression, native addons. It is really done, and takes no virtual
 // time. Its results reach the programs in the order of the calls, whichever thread ends first.
-// Facts (Node 20 to 26):
+// Facts (Node 26):
 // - A request of `node:fs` gets its `oncomplete` after the async hook has seen it. It is never sent if an argument is invalid.
 // - A request of `node:fs/promises` reads its `promise` twice: to return it, and to settle it.
 

@@ -1,8 +1,8 @@
 // Moves the timers of a process to virtual time. The program keeps Node's own objects, so `clearTimeout`, `unref` and `refresh` work as
 // always, and so does all that Node builds on timers: `timers/promises`, `AbortSignal.timeout`, time limits of sockets.
-// Facts (Node 20 to 26):
+// Facts (Node 26):
 // - The async hook gets a timer when its fields are set, and before it is put into the list for its delay.
-// - `clearTimeout` sets `_onTimeout` to null, or in later releases to undefined. Those also drop `_timerArgs`.
+// - `clearTimeout` sets `_onTimeout` to null. Later releases set it to undefined, and also drop `_timerArgs`.
 
 import { AsyncResource } from 'node:async_hooks'
 import { clearTimeout } from '../../../env/real/time.ts'

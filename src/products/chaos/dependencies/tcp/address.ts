@@ -57,7 +57,7 @@ export function hiding(passwords: readonly string[]): (text: string) => string {
   const patterns = passwords
     .toSorted((a, b) => b.length - a.length)
     .map(password => {
-      const literal = literalOf(password)
+      const literal = RegExp.escape(password)
       return password.length >= LONG_PASSWORD ? literal : `(?<=^|\\W|-[ap])${literal}(?![\\w-]|://)`
     })
   const pattern = new RegExp(patterns.join('|'), 'g')
@@ -72,7 +72,7 @@ export function hidingInData(passwords: readonly string[]): <T>(data: T) => T {
   if (passwords.length === 0) return data => data
   const any = passwords
     .toSorted((a, b) => b.length - a.length)
-    .map(literalOf)
+    .map(RegExp.escape)
     .join('|')
   const pattern = new RegExp(`(?<=[:/])(${any})(?=@)|(?<=${SECRET_NAME}=)(${any})`, 'gi')
   const hide = (data: unknown): unknown => {
@@ -82,5 +82,3 @@ export function hidingInData(passwords: readonly string[]): <T>(data: T) => T {
   }
   return data => hide(data) as typeof data
 }
-
-const literalOf = (text: string): string => text.replace(/[^\w\s]/g, '\\$&')

@@ -1,26 +1,9 @@
 // Parses JavaScript, and tells which declaration a name belongs to.
 
-import { type AnyNode, type Options, Parser, type Pattern, type Program, type TokenType, tokTypes } from 'acorn'
+import { type AnyNode, type Options, Parser, type Pattern, type Program } from 'acorn'
 import { recursive } from 'acorn-walk'
 
 type FunctionNode = Extract<AnyNode, { readonly params: unknown }>
-
-interface ParserState {
-  type: TokenType
-  isContextual(word: string): boolean
-  canInsertSemicolon(): boolean
-}
-
-/** Node 20 also takes `assert { type: 'json' }`, the older spelling of `with`. */
-const WithAssertions = Parser.extend(Base => {
-  const { parseWithClause } = Base.prototype as unknown as { parseWithClause(): unknown }
-  return class extends Base {
-    parseWithClause(this: ParserState): unknown {
-      if (this.isContextual('assert') && !this.canInsertSemicolon()) this.type = tokTypes._with
-      return parseWithClause.call(this)
-    }
-  }
-})
 
 const OPTIONS: Options = { ecmaVersion: 'latest', preserveParens: true }
 /** TypeScript leaves `import.meta` in the CommonJS that it writes. */
@@ -28,7 +11,7 @@ const OF_SCRIPTS: Partial<Options> = { allowReturnOutsideFunction: true, allowIm
 
 /** @throws SyntaxError with the line in `loc` */
 export function parse(code: string, sourceType: 'module' | 'script'): Program {
-  return WithAssertions.parse(code, { ...OPTIONS, sourceType, ...(sourceType === 'script' && OF_SCRIPTS) })
+  return Parser.parse(code, { ...OPTIONS, sourceType, ...(sourceType === 'script' && OF_SCRIPTS) })
 }
 
 export function isFunction(node: AnyNode): node is FunctionNode {
