@@ -5,7 +5,7 @@
 // - dist/bundle/registry.cjs: the schema registry with its dependencies, loaded when the first one starts.
 // - dist/bundle/console.cjs: the HTTP interface of the console, loaded by its first request.
 // - dist/bundle/s3.cjs: the client for S3, loaded when the first bucket is opened.
-// - dist/bundle/codecs.cjs: snappy, lz4 and zstd without native code, loaded if a binary is missing (portable-codecs.ts).
+// - dist/bundle/codecs.cjs: snappy and lz4 without native code, loaded if a binary is missing (portable-codecs.ts).
 // - dist/bundle/simulation.cjs: `ottla/simulation`, without the broker (simulation-script.ts).
 // - dist/bundle/typescript.cjs: the compiler with which simulations load TypeScript (simulation-script.ts).
 // - dist/bundle/browser.cjs: the browser program of the console (browser-program.ts).

@@ -7,7 +7,6 @@ const PACKAGE = /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/
 const LICENCE_FILE = /^(?:licen[cs]e|copying|notice|third-?party-?notice)/i
 /** Packages that hold the compiled code of another project, and lack its licence. */
 const COMPILED: Readonly<Record<string, { readonly licence: string; readonly copyright: string }>> = {
-  '@bokuweb/zstd-wasm': { licence: 'BSD-3-Clause', copyright: 'Zstandard: Copyright (c) Meta Platforms, Inc. and affiliates.' },
   // Its WebAssembly derives from snappy-c, Andi Kleen's port of Google's library.
   hysnappy: { licence: 'BSD-3-Clause', copyright: 'Snappy: Copyright 2005 Google Inc. All Rights Reserved.' },
 }

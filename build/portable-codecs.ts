@@ -1,4 +1,4 @@
-// dist/bundle/codecs.cjs: snappy, lz4 and zstd in WebAssembly, as one script that reads no other file.
+// dist/bundle/codecs.cjs: snappy and lz4 in WebAssembly, as one script that reads no other file.
 // A process loads it only if a native binary does not load (src/protocol/compression/portable.ts).
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,6 @@ import type { OnWarn } from './browser-program.ts'
 
 const ENTRY = 'codecs-entry.js'
 const LZ4 = 'node_modules/lz4-wasm-nodejs/lz4_wasm_nodejs'
-const ZSTD = 'node_modules/@bokuweb/zstd-wasm/dist/common/zstd.wasm'
 const LZ4_READS_ITS_FILE = /^const path = .*\n^const bytes = .*readFileSync\(path\);$/m
 
 /** @param root  the folder of the project */
@@ -22,8 +21,7 @@ export async function bundlePortableCodecs(
     load(id) {
       if (id === join(root, ENTRY))
         return `export const snappy = () => require('hysnappy')
-export const lz4 = () => require('lz4-wasm-nodejs')
-export const zstd = () => ${bytesOf(ZSTD)}`
+export const lz4 = () => require('lz4-wasm-nodejs')`
       if (id !== join(root, `${LZ4}.js`)) return null
       const source = readFileSync(id, 'utf8')
       if (!LZ4_READS_ITS_FILE.test(source)) throw new Error(`${id} does not read its WebAssembly as expected`)
@@ -33,7 +31,7 @@ export const zstd = () => ${bytesOf(ZSTD)}`
   const build = await rolldown({ cwd: root, input: ENTRY, platform: 'node', transform: { target: 'node26' }, plugins: [plugin], onwarn })
   const [{ code, moduleIds }] = (await build.generate({ format: 'cjs', comments: false, codeSplitting: false })).output
   await build.close()
-  return { code, modules: [...moduleIds, join(root, ZSTD)] }
+  return { code, modules: moduleIds }
 }
 
 /**

@@ -342,7 +342,6 @@ describe('state of the process', () => {
     'src/protocol/compression/lz4.ts: loaded',
     'src/protocol/compression/lz4.ts: prefixed',
     'src/protocol/compression/snappy.ts: loaded',
-    'src/protocol/compression/zstd.ts: loaded',
     'src/protocol/reading.ts: cursor',
     'src/protocol/reading.ts: budget',
     'src/protocol/writer.ts: arena',

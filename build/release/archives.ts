@@ -9,7 +9,6 @@ import { nodeOf, type Platform } from './node-binaries.ts'
 import { npm } from './npm.ts'
 import { ENTRY, stageProgram } from './portable-program.ts'
 
-/** Node has its own zstd. */
 const NATIVE_CODECS = ['snappy', 'lz4-napi', '@node-rs/crc32']
 
 /** It may be called by a symbolic link. `readlink -f` is missing before macOS 12.3, but so is Node 26. */

@@ -34,7 +34,7 @@ async function bundleCluster(plugin: Plugin): Promise<OutputChunk> {
     transform: { target: BROWSERS },
     plugins: [standIns, plugin],
     onwarn(warning) {
-      // compression/zstd.ts names functions that only later releases of Node have. Slow plugins mean a busy machine.
+      // The playground has no zstd, so stand-ins.ts lacks its functions. Slow plugins mean a busy machine.
       if (warning.code !== 'IMPORT_IS_UNDEFINED' && warning.code !== 'PLUGIN_TIMINGS') throw new Error(warning.message)
     },
   })

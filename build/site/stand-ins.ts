@@ -55,7 +55,6 @@ export function afterMicrotasks(callback: () => void): void {
 
 /** A page has no native code: JavaScript computes the checksums. */
 export const loadBinary = (): undefined => undefined
-export const hasOwnZstd = (): boolean => false
 
 function unavailable(): never {
   throw new Error('This needs Node, and is not available in a browser')

@@ -1,7 +1,6 @@
 // The four compression codecs of record batches. They are synchronous and limit their output.
 // Each codec is one file in compression/ and loads its library at the first use.
 
-import { hasOwnZstd } from '../util/native/binaries.ts'
 import { freeNow, spareBytes, unpackedNatively } from '../util/native/memory.ts'
 import { gzipPack, gzipUnpack } from './compression/gzip.ts'
 import { bufferOf, GUESSED_BYTES } from './compression/library.ts'
@@ -71,9 +70,9 @@ export function affordableOutputBytes(): number {
 /** Smaller buffers are left to the garbage collector. */
 const FREED_FROM_BYTES = 2 * 1024 * 1024
 
-/** Frees the result of `decompress` at once, unless it belongs to a library. No code may read it afterwards. */
+/** Frees the result of `decompress` at once. No code may read it afterwards. */
 export function doneWith(codec: number, plain: Buffer): void {
-  if (codec === CODEC_NONE || plain.length <= FREED_FROM_BYTES || (codec === CODEC_ZSTD && !hasOwnZstd())) return
+  if (codec === CODEC_NONE || plain.length <= FREED_FROM_BYTES) return
   freeNow(plain)
 }
 

@@ -5,11 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { built, ROOT } from '../../build/root.ts'
-import { hasOwnZstd } from '../../src/util/native/binaries.ts'
 import { startBroker } from '../harness/broker.ts'
 
 const WARNING = 'native code did not load'
-const ALL = hasOwnZstd() ? 'snappy,lz4,crc32c' : 'snappy,lz4,zstd,crc32c'
+const ALL = 'snappy,lz4,crc32c'
 
 let folder: string
 /** Only dist/, with no package beside it. */
@@ -100,8 +99,7 @@ test('the warning names only the binaries that are missing', () => {
   const partly = join(folder, 'partly')
   cpSync(bare, join(partly, 'dist'), { recursive: true })
   cpSync(join(ROOT, 'node_modules/snappy'), join(partly, 'node_modules/snappy'), { recursive: true })
-  for (const name of ['lz4-napi', '@node-rs', '@toondepauw'])
-    symlinkSync(join(ROOT, 'node_modules', name), join(partly, 'node_modules', name), 'junction')
+  for (const name of ['lz4-napi', '@node-rs']) symlinkSync(join(ROOT, 'node_modules', name), join(partly, 'node_modules', name), 'junction')
   const warnings = [expect.stringMatching(/slower=snappy .*Cannot find module '@napi-rs\/snappy-/)]
   expect(run(join(partly, 'dist'), 'embedded()')).toEqual({ stdout: '4\n', warnings })
 })
@@ -113,9 +111,7 @@ test('without WebAssembly too, a send fails with the cause', () => {
 
 test('the licences of the libraries are shipped, also with ottla-kafkajs', () => {
   for (const dist of [built('.'), join(ROOT, 'packages/kafkajs/dist')]) {
-    expect(readFileSync(join(dist, 'bundle/LICENSES.txt'), 'utf8')).toMatch(
-      /Zstandard: Copyright.*hysnappy@|hysnappy@.*Zstandard: Copyright/s,
-    )
+    expect(readFileSync(join(dist, 'bundle/LICENSES.txt'), 'utf8')).toMatch(/hysnappy@.*Snappy: Copyright/s)
     expect(readFileSync(join(dist, 'bundle/codecs.cjs')).length).toBeGreaterThan(0)
   }
 })

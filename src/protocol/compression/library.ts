@@ -17,12 +17,6 @@ export interface Lz4 {
   uncompressSync(input: Buffer): Buffer
 }
 
-/** Both functions take exactly one whole frame. */
-export interface Zstd {
-  compress(bytes: Uint8Array, level: number): Buffer
-  decompress(frame: Uint8Array, maxOutputBytes: number): Buffer
-}
-
 export function overCap(codec: string, maxOutputBytes: number): ProtocolError {
   return new ProtocolError(`${codec}: more than ${maxOutputBytes} bytes`, { isOverLimit: true })
 }

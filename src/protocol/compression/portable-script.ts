@@ -7,8 +7,6 @@ export interface PortableScript {
   snappy(): typeof import('hysnappy')
   /** The result of `compress` starts with the uncompressed size as a little-endian u32. */
   lz4(): { compress(input: Uint8Array): Uint8Array }
-  /** The WebAssembly module of libzstd. */
-  zstd(): Uint8Array
 }
 
 export function portableScript(): PortableScript {

@@ -1,13 +1,9 @@
-// Zstandard (RFC 8878) with Node's own zlib if it supports it (from 22.15), otherwise with the package `@toondepauw/node-zstd` (napi-rs,
-// libzstd), and without its binary with portable.ts. The package cannot limit its output. So the block headers are read first, which give
-// the largest possible output.
+// Zstandard (RFC 8878) with Node's zlib. The headers of frames and blocks are read first. They give the window and the largest possible
+// output, so most oversized data is refused before it takes memory.
 
 import * as zlib from 'node:zlib'
-import { hasOwnZstd, loadBinary } from '../../util/native/binaries.ts'
-import { handedOutNatively } from '../../util/native/memory.ts'
 import { ProtocolError } from '../errors.ts'
-import { overCap, type Zstd } from './library.ts'
-import { portableZstd } from './portable.ts'
+import { overCap } from './library.ts'
 
 const DEFAULT_LEVEL = 3
 const FRAME_MAGIC = 0xfd2fb528
@@ -24,27 +20,20 @@ const ALWAYS_ALLOWED_WINDOW_BYTES = 8 * 1024 * 1024
  */
 const BOUND_SLACK_BYTES = 1024 * 1024
 
-let loaded: Zstd | undefined
-
-function library(): Zstd {
-  return (loaded ??= nodesOwn() ?? packaged() ?? portableZstd())
-}
-
 /** @param level  -131072…22, default 3 */
 export function zstdPack(bytes: Uint8Array, level: number = DEFAULT_LEVEL): Buffer {
-  return library().compress(bytes, level)
+  return zlib.zstdCompressSync(bytes, { params: { [zlib.constants.ZSTD_c_compressionLevel]: level }, pledgedSrcSize: bytes.length })
 }
 
 /** @throws ProtocolError if the data is damaged or the output exceeds maxOutputBytes */
 export function zstdUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer {
   const b = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const frames = findFrames(b, Math.max(maxOutputBytes, ALWAYS_ALLOWED_WINDOW_BYTES))
-  const zstd = library()
   const parts: Buffer[] = []
   let left = maxOutputBytes
   for (const frame of frames) {
     if (frame.maxOutputBytes > left + BOUND_SLACK_BYTES) throw overCap('zstd', maxOutputBytes)
-    const part = decompressFrame(zstd, b.subarray(frame.start, frame.end), { frameBytes: frame.maxOutputBytes, leftBytes: left })
+    const part = decompressFrame(b.subarray(frame.start, frame.end), { frameBytes: frame.maxOutputBytes, leftBytes: left })
     if (part.length > left) throw overCap('zstd', maxOutputBytes)
     parts.push(part)
     left -= part.length
@@ -53,9 +42,9 @@ export function zstdUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer {
 }
 
 /** @param o.frameBytes  the most that the blocks of the frame may hold */
-function decompressFrame(zstd: Zstd, frame: Buffer, o: { readonly frameBytes: number; readonly leftBytes: number }): Buffer {
+function decompressFrame(frame: Buffer, o: { readonly frameBytes: number; readonly leftBytes: number }): Buffer {
   try {
-    return zstd.decompress(frame, Math.min(o.frameBytes, o.leftBytes))
+    return zlib.zstdDecompressSync(frame, { maxOutputLength: Math.max(1, Math.min(o.frameBytes, o.leftBytes)), chunkSize: 64 * 1024 })
   } catch (cause) {
     if ((cause as { code?: unknown }).code !== 'ERR_BUFFER_TOO_LARGE')
       throw new ProtocolError(`zstd: ${(cause as Error).message}`, { cause })
@@ -136,48 +125,4 @@ function readUint(b: Buffer, p: number, bytes: number): number {
 
 function damaged(what: string): ProtocolError {
   return new ProtocolError(`zstd: ${what}`)
-}
-
-/** Functions that the types of Node 20 do not contain yet. */
-interface ZlibWithZstd {
-  zstdCompressSync(b: Uint8Array, options: { params: Record<number, number>; pledgedSrcSize: number }): Buffer
-  zstdDecompressSync(b: Uint8Array, options: { maxOutputLength: number; chunkSize: number }): Buffer
-  constants: { ZSTD_c_compressionLevel: number }
-}
-
-function nodesOwn(): Zstd | undefined {
-  if (!hasOwnZstd()) return undefined
-  const own = zlib as unknown as ZlibWithZstd
-  return {
-    compress: (bytes, level) =>
-      own.zstdCompressSync(bytes, { params: { [own.constants.ZSTD_c_compressionLevel]: level }, pledgedSrcSize: bytes.length }),
-    decompress: (frame, maxOutputBytes) =>
-      own.zstdDecompressSync(frame, { maxOutputLength: Math.max(1, maxOutputBytes), chunkSize: 64 * 1024 }),
-  }
-}
-
-interface ZstdPackage {
-  Encoder: new (level: number) => { encodeSync(bytes: Uint8Array): Buffer }
-  Decoder: new () => { decodeSync(bytes: Uint8Array): Buffer }
-}
-
-function packaged(): Zstd | undefined {
-  const binary = loadBinary<ZstdPackage>('zstd')
-  if (binary === undefined) return undefined
-  const { Encoder, Decoder } = binary
-  const decoder = new Decoder()
-  const encoders = new Map<number, InstanceType<ZstdPackage['Encoder']>>()
-  return {
-    compress: (bytes, level) => {
-      let encoder = encoders.get(level)
-      if (encoder === undefined) encoders.set(level, (encoder = new Encoder(level)))
-      return encoder.encodeSync(bytes)
-    },
-    decompress: frame => {
-      const plain = decoder.decodeSync(frame)
-      // The decoder's output buffer grows by doubling.
-      handedOutNatively(2 ** Math.ceil(Math.log2(plain.length + 1)))
-      return plain
-    },
-  }
 }

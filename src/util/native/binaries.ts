@@ -1,11 +1,10 @@
 // The packages with native code that make this program faster, and the warning if some of them do not load.
 // A process warns once, and names all of them: most often they fail together, on a rare platform or after `npm install --omit=optional`.
 
-import * as zlib from 'node:zlib'
 import { loadNativePackage } from './package.ts'
 import { isOlderArm } from './processor.ts'
 
-const PACKAGES = { snappy: 'snappy', lz4: 'lz4-napi', zstd: '@toondepauw/node-zstd', crc32c: '@node-rs/crc32' } as const
+const PACKAGES = { snappy: 'snappy', lz4: 'lz4-napi', crc32c: '@node-rs/crc32' } as const
 type Binary = keyof typeof PACKAGES
 
 const OLDER_ARM = 'its binary needs a processor with ARMv8.1'
@@ -47,11 +46,6 @@ export function warnOfMissingBinaries(log: Log, owner: 'server' | 'client'): () 
   }
 }
 
-/** True from Node 22.15 on, which needs no package for zstd. */
-export function hasOwnZstd(): boolean {
-  return 'zstdDecompressSync' in zlib
-}
-
 function warnIfDue(): void {
   const log = logs.servers[0] ?? logs.client
   if (log === undefined || typeof warning === 'string') return
@@ -61,9 +55,8 @@ function warnIfDue(): void {
 }
 
 function describeMissing(first: Binary, error: Error): Readonly<Record<string, unknown>> {
-  const needed = (Object.keys(PACKAGES) as Binary[]).filter(name => name !== 'zstd' || !hasOwnZstd())
   return {
-    slower: needed.filter(name => name === first || !canLoad(name)).join(','),
+    slower: (Object.keys(PACKAGES) as Binary[]).filter(name => name === first || !canLoad(name)).join(','),
     platform: `${process.platform}-${process.arch}`,
     cause: `${PACKAGES[first]}: ${causeOf(error)}`,
     advice:

@@ -2,7 +2,7 @@
 // the bytes of other clients, bombs and damaged batches.
 import { createRequire } from 'node:module'
 import { describe, expect, test } from 'vitest'
-import { portableLz4, portableSnappy, portableZstd } from '../../../src/protocol/compression/portable.ts'
+import { portableLz4, portableSnappy } from '../../../src/protocol/compression/portable.ts'
 import { Random } from '../records/random.ts'
 
 const require = createRequire(import.meta.url)
@@ -15,8 +15,8 @@ interface Library {
 }
 
 function libraries(): Record<string, { native: Library; portable: Library; largest: number }> {
-  const [snappy, lz4, zstd] = [require('snappy'), require('lz4-napi'), require('@toondepauw/node-zstd')]
-  const portable = { snappy: portableSnappy(), lz4: portableLz4(), zstd: portableZstd() }
+  const [snappy, lz4] = [require('snappy'), require('lz4-napi')]
+  const portable = { snappy: portableSnappy(), lz4: portableLz4() }
   return {
     snappy: {
       native: { pack: snappy.compressSync, unpack: packed => snappy.uncompressSync(packed) },
@@ -27,11 +27,6 @@ function libraries(): Record<string, { native: Library; portable: Library; large
       native: { pack: lz4.compressSync, unpack: packed => lz4.uncompressSync(packed) },
       portable: { pack: portable.lz4.compressSync, unpack: portable.lz4.uncompressSync },
       largest: 64 * 1024,
-    },
-    zstd: {
-      native: { pack: plain => new zstd.Encoder(3).encodeSync(plain), unpack: packed => new zstd.Decoder().decodeSync(packed) },
-      portable: { pack: plain => portable.zstd.compress(plain, 3), unpack: portable.zstd.decompress },
-      largest: 20 * MIB,
     },
   }
 }
@@ -75,7 +70,7 @@ describe.each(Object.entries(libraries()))('%s', (name, { native, portable, larg
       const plain = text(random, 200 + random.below(3000))
       const packed = native.pack(plain)
       const damaged = Buffer.from(random.below(4) === 0 ? packed.subarray(0, 7 + random.below(packed.length - 7)) : packed)
-      // The first bytes hold the size and zstd's window, which the codec checks before it calls a library.
+      // The first bytes hold the size, which the codec checks before it calls a library.
       for (let n = 1 + random.below(3); n > 0; n--) damaged[6 + random.below(damaged.length - 6)] = random.below(256)
       const read = orRefused(() => portable.unpack(damaged, plain.length))
       if (read === 'refused') refusals++
@@ -84,10 +79,4 @@ describe.each(Object.entries(libraries()))('%s', (name, { native, portable, larg
     }
     expect(refusals).toBeGreaterThan(500)
   })
-})
-
-test.each([-131_072, -1, 1, 9, 19, 22])('zstd compresses at level %d', level => {
-  const plain = text(new Random(1), 100_000)
-  const zstd = portableZstd()
-  expect(zstd.decompress(zstd.compress(plain, level), plain.length).equals(plain)).toBe(true)
 })

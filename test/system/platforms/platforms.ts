@@ -59,7 +59,7 @@ export const PLATFORMS: Readonly<Record<string, Platform>> = {
     prepare: project => arm(project, 'cortex-a72'),
   },
   // The binaries of the codecs need bcryptprimitives.dll, which Wine 8 lacks.
-  windows: { title: "Windows's Node (Wine 8)", emulator: 'wine', npm: ['--os=win32'], slower: 'snappy,lz4,zstd,crc32c', prepare: wine },
+  windows: { title: "Windows's Node (Wine 8)", emulator: 'wine', npm: ['--os=win32'], slower: 'snappy,lz4,crc32c', prepare: wine },
 }
 
 type Processor = 'neoverse-n1' | 'cortex-a72'
