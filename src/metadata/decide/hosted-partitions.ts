@@ -26,8 +26,7 @@ export function changedPartitions(
       uncleanElectionEnabled: uncleanElectionEnabled(image, context, name),
     }
     for (const partition of own) {
-      // A spread that adds fields is several times slower.
-      const state = changePartition(partition, Object.assign({}, rules, eventOf(topicId, partition.partition)))
+      const state = changePartition(partition, { ...rules, ...eventOf(topicId, partition.partition) })
       if (state !== undefined) records.push({ type: 'partitionChanged', topicId, state })
     }
   }
