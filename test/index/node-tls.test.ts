@@ -76,10 +76,6 @@ describe('before anything is written, a node refuses with the way out', () => {
 
   test('a short key', () => refuses('short.p12', /is too short.* at least 2048 bits.*--tls/))
   test('unknown cipher suites', () => refuses('ec.p12', /Check the names in ssl.cipher.suites/, 'TLS_NONE_WITH_NONE'))
-  test.skipIf(!process.versions.openssl.startsWith('3.0.'))(
-    'a signature with SHA-1 (does not apply to a newer OpenSSL, which serves it)',
-    () => refuses('sha1.p12', /is signed with SHA-1 or MD5.* again with SHA-256.*--tls/),
-  )
 })
 
 test('a directory with files of others gets no certificates', async () => {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { tlsKeys } from '../../../src/security/certificates/settings.ts'
 import { readKeyStore, readTrustStore } from '../../../src/security/certificates/stores.ts'
 
-// Made with keytool and openssl. legacy.p12 has RC2 and 3DES, as stores of Java 8 have. sha1.p12 and short.p12 are too weak on purpose.
+// Made with keytool and openssl. legacy.p12 has RC2 and 3DES, as stores of Java 8 have. short.p12 is too weak on purpose.
 const store = (name: string) => readFile(new URL(`./stores/${name}`, import.meta.url))
 const settings = (values: Record<string, string>) => tlsKeys(key => values[key], store)
 
