@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Reporter, SerializedError, TestCase, TestModule, Vitest } from 'vitest/node'
 
-/** These words in a name mark a test that no installation could make run, such as one for another release of Node. */
+/** These words in a name mark a test that no installation could make run, such as one that needs IPv6. */
 const BY_NATURE = 'does not apply'
 /** These words mark a test that the Mac-like conditions keep from running. It must run in every other pass. */
 const NOT_ON_MAC_LIKE = ['(needs /dev/full', '(needs bash', '(needs Linux']

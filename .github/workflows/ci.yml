@@ -26,15 +26,31 @@ jobs:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
     container:
-      image: node:20-bookworm
+      image: gcc:16
       options: --init --privileged --sysctl net.ipv6.conf.all.disable_ipv6=0
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
-      # .ci/tools takes Go, Gradle, Postgres, Redis and Python 3.10 from conda-forge.
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+      - uses: actions/setup-go@v5
+        with:
+          go-version: '1.27'
+          cache: false
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 25
+      # Python comes from conda-forge, and .ci/tools takes Gradle, Postgres and Redis from there.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - name: Install Python and Maven
+        run: |
+          micromamba create --yes --quiet --channel conda-forge --prefix /opt/python python=3.15
+          curl -fsSL https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3/apache-maven-3.10.3-bin.tar.gz | tar -xzC /opt
+          printf '%s\n' /opt/python/bin /opt/apache-maven-3.10.3/bin >>"$GITHUB_PATH"
       - run: git config --global --add safe.directory "$PWD" && .ci/run
 
   # The two commands of the README, on each system.
@@ -51,7 +67,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: node examples/round-trip.mjs
@@ -69,7 +85,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm run sim -- all --minutes 60
