@@ -138,7 +138,7 @@ function AboutOttla(): VNode {
         This page is no animation: three of its brokers run in this tab, with real clients. Only their network, disks and clock are
         simulated, so you can stop the time, or go back and try something else.
       </p>
-      <p>No registry has the packages yet. In a checkout of its source, with Node 20.19, 22.12, or 24 and later:</p>
+      <p>No registry has the packages yet. In a checkout of its source, with Node 26 or later:</p>
       <Command command="npm ci && npm install -g --prefix ~/.local ." />
       <p>With ~/.local/bin on your PATH, this command then opens the same page, with brokers to which your own program can connect:</p>
       <Command command="ottla learn" />
