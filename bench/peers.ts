@@ -7,16 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { LocalKafka } from '../test/harness/apache-kafka.ts'
-import {
-  type Broker,
-  CLI,
-  cliOf,
-  localClusterPids,
-  ottla,
-  settingFlags,
-  startBroker,
-  WITHOUT_CERTIFICATES,
-} from '../test/harness/broker.ts'
+import { type Broker, CLI, cliOf, localClusterPids, ottla, settingFlags, startBroker } from '../test/harness/broker.ts'
 import { Cluster } from '../test/harness/cluster.ts'
 import { until, type Watched } from '../test/harness/until.ts'
 import { KAFKA_VERSION, type PeerName } from './results.ts'
@@ -73,7 +64,6 @@ export async function stopAll(): Promise<void> {
   }
 }
 
-export const BROKER_ENV = { ...process.env, ...WITHOUT_CERTIFICATES }
 /** Kafka's value for "never": records are acknowledged when they are in the page cache. */
 export const NEVER = '9223372036854775807'
 
@@ -100,7 +90,7 @@ export async function startOttla(settings: readonly string[] = [], nodeCount = 1
   const args = [...nodes, '--port', String(port), '--data', dataDirectory, ...settingFlags(settings)]
   const pids = () => (nodeCount === 1 ? [broker.pid] : localClusterPids(dataDirectory))
   const node = (action: string, id: number) => ottla(['node', action, String(id), '--data', dataDirectory], { cli })
-  let broker: Broker = await startBroker(args, undefined, { cli, env: BROKER_ENV })
+  let broker: Broker = await startBroker(args, undefined, { cli })
   const stop = stoppedAtEnd(Promise.resolve(), async () => {
     await broker.stop()
     rmSync(dataDirectory, { recursive: true, force: true })
@@ -121,7 +111,7 @@ export async function startOttla(settings: readonly string[] = [], nodeCount = 1
     },
     dataDirectory,
     halt: async () => void (await broker.stop()),
-    start: async () => void (broker = await startBroker(args, 120_000, { cli, env: BROKER_ENV })),
+    start: async () => void (broker = await startBroker(args, 120_000, { cli })),
     haltNode: async id => void (await node('stop', id)),
     startNode: async id => void (await node('start', id)),
     stop,

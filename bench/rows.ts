@@ -1,8 +1,6 @@
 // All rows of the table of figures, in order, with their goals.
 // A goal is a ratio of the medians, Ottla / Apache Kafka, or a value for Ottla alone, or both.
 
-import { NEWEST_NODE } from '../test/harness/install.ts'
-
 export interface Row {
   readonly id: string
   readonly what: string
@@ -138,17 +136,14 @@ function tieredTail(id: string): Row[] {
 }
 
 /**
- * The first start and later ones, with the Node of all rows and with the newest one.
+ * The first start and later ones.
  * @param id  the cell, and what the row is about in it
  */
 function inProcess(id: string, o: { first: string; again: string; limit: number }): Row[] {
   return [
-    ['', ''],
-    ['.newest', `, Node ${NEWEST_NODE}`],
-  ].flatMap(([suffix, node]): Row[] => [
-    { id: `${id}.first${suffix}`, what: `${o.first}${node}`, unit: 'ms', better: 'lower', limit: o.limit },
-    { id: `${id}.again${suffix}`, what: `${o.again}${node}`, unit: 'ms', better: 'lower', limit: o.limit },
-  ])
+    { id: `${id}.first`, what: o.first, unit: 'ms', better: 'lower', limit: o.limit },
+    { id: `${id}.again`, what: o.again, unit: 'ms', better: 'lower', limit: o.limit },
+  ]
 }
 
 function nodeInProcess(id: string, where: string): Row[] {

@@ -40,7 +40,6 @@ export async function benchClients(bench: Bench): Promise<void> {
   const wanted = ['kafkajs', 'platformatic', 'librdkafka']
   const installed = await install(join(ROOT, 'test/system/compat'), { fetch: true, wanted: client => wanted.includes(client) })
   if (isMissing(installed.npm)) throw new Error(`the other clients are not installed: ${installed.npm.missing}`)
-  const node = isMissing(installed.newestNode) ? process.execPath : installed.newestNode
   const clients = CLIENTS.filter(name => name !== 'librdkafka' || !isMissing(installed.binding))
   if (isMissing(installed.binding)) bench.say(`without librdkafka: ${installed.binding.missing}`)
 
@@ -52,10 +51,8 @@ export async function benchClients(bench: Bench): Promise<void> {
   const kafka = new Kafka({ bootstrapServers: broker.bootstrap })
   let serial = 0
   const run = async (client: ClientName, task: Task): Promise<Outcome> => {
-    // The binding is compiled for the Node that runs this program.
-    const program = client === 'librdkafka' ? process.execPath : node
     const args = [WORKER, client, broker.bootstrap, installed.packages, JSON.stringify(task)]
-    const { stdout } = await exec(program, args, { timeout: 180_000, env: { ...process.env, NODE_ENV: 'production' } })
+    const { stdout } = await exec(process.execPath, args, { timeout: 180_000, env: { ...process.env, NODE_ENV: 'production' } })
     return JSON.parse(stdout.trim().split('\n').at(-1)!) as Outcome
   }
   try {

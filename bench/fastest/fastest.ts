@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { build } from 'rolldown'
 import { built, ROOT } from '../../build/root.ts'
 import { cacheDirectory } from '../../test/harness/install.ts'
-import { BROKER_ENV, endProcess, listening, type Peer, startOttla, stoppedAtEnd } from '../peers.ts'
+import { endProcess, listening, type Peer, startOttla, stoppedAtEnd } from '../peers.ts'
 import type { PeerName } from '../results.ts'
 
 const KFAKE_PORT = 19_461
@@ -57,7 +57,7 @@ async function startProcess(o: { name: PeerName; port: number; command: readonly
   const [program, ...args] = o.command
   let child: ChildProcess
   const start = () => {
-    child = spawn(program, [...args, dataDirectory], { env: BROKER_ENV, stdio: ['ignore', 'ignore', 'inherit'] })
+    child = spawn(program, [...args, dataDirectory], { stdio: ['ignore', 'ignore', 'inherit'] })
     return listening(o.port)
   }
   const halt = async () => {

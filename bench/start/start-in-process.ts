@@ -1,10 +1,8 @@
-// Start of a node inside a program that embeds it, with this Node and with the newest one.
+// Start of a node inside a program that embeds it.
 // Each round is a new process (in-process-child.ts), which starts one node and then further ones.
 import { execFile } from 'node:child_process'
-import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { built, ROOT } from '../../build/root.ts'
-import { install, isMissing } from '../../test/harness/install.ts'
+import { built } from '../../build/root.ts'
 import { type Bench, COMPILING_STARTS } from '../bench.ts'
 
 const exec = promisify(execFile)
@@ -19,37 +17,22 @@ export interface InProcessFigures {
 
 type Kind = 'memory' | 'disk' | 'cluster'
 
-/** @returns the programs, by the end of the rows' ids */
-async function nodes(bench: Bench): Promise<[suffix: string, program: string][]> {
-  const { newestNode } = await install(join(ROOT, 'test/system/compat'), { fetch: true, wanted: client => client === 'platformatic' })
-  if (!isMissing(newestNode))
-    return [
-      ['', process.execPath],
-      ['.newest', newestNode],
-    ]
-  bench.say(`without the newest Node: ${newestNode.missing}`)
-  return [['', process.execPath]]
-}
-
 /** @param cells  the rows of each kind of start */
 async function measure(bench: Bench, rounds: number, cells: Partial<Record<Kind, string>>): Promise<void> {
-  const programs = await nodes(bench)
   const kinds = Object.entries(cells) as [Kind, string][]
-  const start = async (program: string, kind: Kind) => {
-    const { stdout } = await exec(program, [built('bench/start/in-process-child.js'), kind])
+  const start = async (kind: Kind) => {
+    const { stdout } = await exec(process.execPath, [built('bench/start/in-process-child.js'), kind])
     return JSON.parse(stdout) as InProcessFigures
   }
-  for (const [, program] of programs) for (let i = 0; i < COMPILING_STARTS; i++) await start(program, kinds[i % kinds.length]![0])
+  for (let i = 0; i < COMPILING_STARTS; i++) await start(kinds[i % kinds.length]![0])
   for (let round = 0; round < rounds; round++) {
     for (const [kind, cell] of kinds) {
-      for (const [suffix, program] of programs) {
-        const { importMs, firstMs, againMs } = await start(program, kind)
-        if (suffix === '' && kind !== 'cluster') bench.results.add('start-in-process.import', 'ottla', importMs)
-        bench.results.add(`${cell}.first${suffix}`, 'ottla', firstMs)
-        for (const ms of againMs) bench.results.add(`${cell}.again${suffix}`, 'ottla', ms)
-        const later = againMs.map(ms => ms.toFixed(1)).join(', ')
-        bench.say(`round ${round + 1}, ${kind}${suffix}: first ${firstMs.toFixed(1)} ms, then ${later}`)
-      }
+      const { importMs, firstMs, againMs } = await start(kind)
+      if (kind !== 'cluster') bench.results.add('start-in-process.import', 'ottla', importMs)
+      bench.results.add(`${cell}.first`, 'ottla', firstMs)
+      for (const ms of againMs) bench.results.add(`${cell}.again`, 'ottla', ms)
+      const later = againMs.map(ms => ms.toFixed(1)).join(', ')
+      bench.say(`round ${round + 1}, ${kind}: first ${firstMs.toFixed(1)} ms, then ${later}`)
     }
   }
 }

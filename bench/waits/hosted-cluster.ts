@@ -3,7 +3,7 @@ import { cliOf, ottla } from '../../test/harness/broker.ts'
 import { Cluster, type ClusterOptions } from '../../test/harness/cluster.ts'
 import type { Partition } from '../../test/harness/requests.ts'
 import type { Bench } from '../bench.ts'
-import { BROKER_ENV, localKafka } from '../peers.ts'
+import { localKafka } from '../peers.ts'
 import type { PeerName } from '../results.ts'
 import type { Committed } from './writes.ts'
 
@@ -15,7 +15,6 @@ export async function startCluster(bench: Bench, peer: PeerName, options: Omit<C
     ...options,
     brokers: BROKERS.length,
     timeoutMs: 120_000,
-    env: BROKER_ENV,
     args: ['--console', 'off'],
     ...(peer === 'kafka' && { kafka: await localKafka(), settings: ['min.insync.replicas=2'] }),
     ...((peer === 'other' || peer === 'mixed') && { cli: cliOf(bench.against!) }),

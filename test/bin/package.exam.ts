@@ -331,8 +331,7 @@ test('a', async ({ kafka, topic }) => {
   await expect(kafka).toHaveLag('billing', '0')
 })`
       writeFileSync(join(project, 'package.json'), '{ "private": true }')
-      // Vitest 5 does not run on Node 20, but its declarations can be read there.
-      npm(project, 'install', '--prefer-offline', '--no-audit', '--no-fund', '--engine-strict=false', `vitest@${version}`, '@types/node@24')
+      npm(project, 'install', '--prefer-offline', '--no-audit', '--no-fund', `vitest@${version}`, '@types/node@26')
       cpSync(installed, join(project, 'node_modules/ottla'), { recursive: true })
       const compilerOptions = { strict: true, noEmit: true, target: 'esnext', types: ['node'], module: 'nodenext' }
       writeFileSync(join(project, 'a.mts'), text)

@@ -1,6 +1,6 @@
 // Runs the built command line in processes, and reads their output and exit codes.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
-import { type Broker, CLI, startBroker, WITHOUT_CERTIFICATES } from '../harness/broker.ts'
+import { type Broker, CLI, startBroker } from '../harness/broker.ts'
 import { type Finished, run } from '../harness/process.ts'
 
 export { type Broker, startBroker }
@@ -13,8 +13,7 @@ export interface Ended {
 
 /** Runs `ottla ARGS` and waits until it ends. */
 export async function ottla(args: readonly string[], o: { stdin?: string | Buffer; env?: Record<string, string> } = {}): Promise<Ended> {
-  const env = { ...WITHOUT_CERTIFICATES, ...o.env }
-  const { code, stdout, stderr }: Finished = await run(process.execPath, [CLI, ...args], { ...o, env, expect: 'any', timeoutMs: 60_000 })
+  const { code, stdout, stderr }: Finished = await run(process.execPath, [CLI, ...args], { ...o, expect: 'any', timeoutMs: 60_000 })
   if (stderr.includes('OTTLA_UNKNOWN_OPTION')) throw new Error(`the command line passes options that the client does not have: ${stderr}`)
   return { code, out: stdout.toString(), err: stderr }
 }
@@ -27,7 +26,7 @@ export class Running {
   readonly child: ChildProcessWithoutNullStreams
 
   constructor(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
-    this.child = spawn(process.execPath, [CLI, ...args], { env: { ...process.env, ...WITHOUT_CERTIFICATES, ...env } })
+    this.child = spawn(process.execPath, [CLI, ...args], { env: { ...process.env, ...env } })
     this.child.stdout.on('data', (chunk: Buffer) => {
       this.out += chunk.toString()
     })

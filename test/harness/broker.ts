@@ -9,9 +9,6 @@ export const CLI: string = built('bin/ottla.js')
 /** The command line of another built checkout. */
 export const cliOf = (checkout: string): string => join(checkout, 'dist/bin/ottla.js')
 
-/** With NODE_EXTRA_CA_CERTS, Node 20 parses all certificates in that file, which takes longer than the rest of Node's start. */
-export const WITHOUT_CERTIFICATES = { NODE_EXTRA_CA_CERTS: undefined }
-
 export interface StartOptions {
   /** Default: this build's. */
   readonly cli?: string
@@ -40,7 +37,7 @@ export interface Broker extends Ready {
 const STOP_TIMEOUT_MS = 15_000
 
 export function startCommand(args: readonly string[], { cli = CLI, nodeOptions = [], env = {} }: StartOptions): Command {
-  return { command: process.execPath, args: [...nodeOptions, cli, 'start', '--json', ...args], env: { ...WITHOUT_CERTIFICATES, ...env } }
+  return { command: process.execPath, args: [...nodeOptions, cli, 'start', '--json', ...args], env }
 }
 
 /** Runs `ottla start`, and resolves as soon as it serves. */

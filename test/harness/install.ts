@@ -7,8 +7,6 @@ import { homedir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { lastLines, type RunOptions, run } from './process.ts'
 
-/** The release of Node in package.json. */
-export const NEWEST_NODE = 26
 export const JAVA_VERSIONS = ['4.4.0', '4.3.1', '3.9.2'] as const
 /** The version that also runs Kafka Connect with its file connectors. */
 export const CONNECT_VERSION = '4.3.1'
@@ -25,7 +23,6 @@ export interface Installed {
   readonly npm: 'installed' | Missing
   /** State of librdkafka's binding, which has to be compiled. */
   readonly binding: 'installed' | Missing
-  readonly newestNode: string | Missing
   readonly jars: ReadonlyMap<string, string | Missing>
   /** Directory with the programs of the Go clients. */
   readonly go: string | Missing
@@ -62,7 +59,7 @@ export async function install(sources: string, o: { fetch: boolean; wanted(clien
   const wantsGo = o.wanted('franz-go') || o.wanted('sarama')
   const go = wantsGo ? await attempt(() => goPrograms(join(programs, 'go'), join(cache, 'go'), o.fetch)) : skipped
   const python = o.wanted('kafka-python') ? await attempt(() => pythonPackages(programs, join(cache, 'python'), o.fetch)) : skipped
-  return { packages, npm, binding, newestNode: npm === 'installed' ? nodeOf(packages) : npm, jars, go, python }
+  return { packages, npm, binding, jars, go, python }
 }
 
 const skipped: Missing = { missing: 'not asked for' }
@@ -126,22 +123,13 @@ export async function npmPackages(sources: string, packages: string, fetch: bool
   const done = join(packages, '.installed')
   if (existsSync(done) && readFileSync(done).equals(lock)) return 'installed'
   if (!fetch) throw new Error('the npm packages are not installed: run without --no-install')
-  say(`installing kafkajs, @platformatic/kafka, @confluentinc/kafka-javascript and Node ${NEWEST_NODE} from npm`)
+  say('installing kafkajs, @platformatic/kafka and @confluentinc/kafka-javascript from npm')
   rmSync(packages, { recursive: true, force: true })
   mkdirSync(packages, { recursive: true })
   for (const file of ['package.json', 'package-lock.json']) copyFileSync(join(sources, file), join(packages, file))
   await run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: packages, timeoutMs: 300_000 })
   writeFileSync(done, lock)
   return 'installed'
-}
-
-export function nodeOf(packages: string): string | Missing {
-  if (Number(process.versions.node.split('.')[0]) >= 24) return process.execPath
-  for (const architecture of ['x64', 'arm64']) {
-    const node = join(packages, 'node_modules', `node-linux-${architecture}`, 'bin', 'node')
-    if (existsSync(node)) return node
-  }
-  return { missing: 'needs Node 24 or later; npm has no build of it for this platform' }
 }
 
 /**

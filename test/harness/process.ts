@@ -49,7 +49,7 @@ export function run(command: string, args: readonly string[], options: RunOption
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
-      // `npm run` exports engine-strict from .npmrc. With it, npm would refuse to install the clients that run on a newer Node.
+      // `npm run` exports engine-strict from .npmrc. With it, npm would refuse packages whose `engines` lag behind.
       env: { ...process.env, npm_config_engine_strict: undefined, ...options.env },
       ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
     })

@@ -20,8 +20,7 @@ beforeAll(async () => {
   cpSync(EXAMPLE, cwd, { recursive: true, filter: path => !['node_modules', 'dist'].includes(basename(path)) })
   const packed = await run('npm', ['pack', '--ignore-scripts', '--json', '--pack-destination', cwd], { cwd: ROOT, timeoutMs: TIMEOUT_MS })
   const filename = packedFile(String(packed.stdout))
-  // NestJS runs on Node 20, but its package for uploaded files asks for Node 22.
-  const flags = ['--save-dev', '--no-engine-strict', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund']
+  const flags = ['--save-dev', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund']
   await run('npm', ['install', ...flags, `./${filename}`], { cwd, timeoutMs: TIMEOUT_MS })
   await run(process.execPath, ['node_modules/typescript/bin/tsc'], { cwd, timeoutMs: TIMEOUT_MS })
 }, TIMEOUT_MS)

@@ -162,11 +162,10 @@ async function openClients(bootstrap: string, installed: Installed, wanted: (nam
     const file = join(installed.packages, 'node_modules', name, 'package.json')
     return (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version
   }
-  type Options = Pick<LibraryOptions, 'reads' | 'configs' | 'node' | 'speech'> & { package: string }
+  type Options = Pick<LibraryOptions, 'reads' | 'configs' | 'speech'> & { package: string }
   const library = (name: LibraryOptions['name'], o: Options) =>
     openLibrary({ ...o, name, version: packageVersion(o.package), packages: installed.packages, bootstrap })
-  const { npm, binding, newestNode, jars } = installed
-  const node = process.execPath
+  const { npm, binding, jars } = installed
   const openers: [string, () => Promise<Client | string>][] = [
     [
       'librdkafka',
@@ -174,7 +173,7 @@ async function openClients(bootstrap: string, installed: Installed, wanted: (nam
         if (isMissing(binding)) return binding.missing
         // The binding passes an empty buffer to librdkafka as no value.
         const speech = { ...EVERYTHING, emptyValue: false }
-        return await library('librdkafka', { package: '@confluentinc/kafka-javascript', reads: true, configs: false, node, speech })
+        return await library('librdkafka', { package: '@confluentinc/kafka-javascript', reads: true, configs: false, speech })
       },
     ],
     ['kcat', () => openKcat(bootstrap)],
@@ -182,20 +181,14 @@ async function openClients(bootstrap: string, installed: Installed, wanted: (nam
       'kafkajs',
       async () => {
         if (isMissing(npm)) return npm.missing
-        return await library('kafkajs', { package: 'kafkajs', reads: false, configs: true, node, speech: EVERYTHING })
+        return await library('kafkajs', { package: 'kafkajs', reads: false, configs: true, speech: EVERYTHING })
       },
     ],
     [
       'platformatic',
       async () => {
-        if (isMissing(newestNode)) return newestNode.missing
-        return await library('platformatic', {
-          package: '@platformatic/kafka',
-          reads: true,
-          configs: true,
-          node: newestNode,
-          speech: EVERYTHING,
-        })
+        if (isMissing(npm)) return npm.missing
+        return await library('platformatic', { package: '@platformatic/kafka', reads: true, configs: true, speech: EVERYTHING })
       },
     ],
     ['ottla', () => openOttla(bootstrap)],

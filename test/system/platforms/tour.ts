@@ -48,7 +48,7 @@ export async function createProject(project: string, o: { readonly packed: strin
   cpSync(join(ROOT, 'test/system/platforms/project'), project, { recursive: true })
   writeFileSync(join(project, 'package.json'), '{ "private": true }')
   const options = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', ...(o.platform.npm ?? [])]
-  await outputOf(project, 'npm', 'install', ...options, o.packed, '@types/node@20')
+  await outputOf(project, 'npm', 'install', ...options, o.packed, '@types/node@26')
   cpSync(join(ROOT, 'examples/round-trip.mjs'), join(project, ROUND_TRIP))
   await outputOf(project, process.execPath, 'codecs.mjs', '1')
 }

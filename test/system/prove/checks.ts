@@ -301,7 +301,7 @@ const LISTED: readonly Check[] = [
     name: 'runners',
     page: 'conformance',
     what: 'the packed package in Jest, Vitest and node:test',
-    commands: [harness('runners', '--node 26')],
+    commands: [harness('runners')],
     unit: 'tests',
     ...other('src/index/runners', 'src/products/testing', 'src/products/simulation', 'build', 'test/system/runners'),
   },

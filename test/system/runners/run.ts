@@ -24,8 +24,7 @@ const RUNNERS = {
   'node:test': { args: ['--test', '--test-reporter=tap'], file: 'node-test.mjs', passed: /^# pass (\d+)/m },
 } as const
 const CLIENTS = ['ottla', 'kafkajs', 'platformatic'] as const
-/** @platformatic/kafka needs a later release than Node 20. It has ES modules only, which jest can require from Node 24.9 on, with a flag. */
-const PLATFORMATIC_NODE = 24
+/** @platformatic/kafka has ES modules only, which jest can require with this flag. */
 const REQUIRE_ES_MODULES = '--experimental-vm-modules'
 /** Signs that something is left open, although the process has ended. */
 const LEFT_OPEN = /did not exit|failed to exit|hanging-process|close timed out|may stay alive/
@@ -35,7 +34,7 @@ const INSTALL_MS = 600_000
 const TEST_MS = 60_000
 
 const HELP = `npm run prove -- runners [options]
-  --node VERSION   a release of Node, such as 24, which is installed from npm. Default: this one, ${process.versions.node}
+  --node VERSION   a release of Node, such as 26.0.0, which is installed from npm. Default: this one, ${process.versions.node}
   --rounds N       tests, and seeds of a simulation, of each runner with each client (default 12)
   --runners a,b    ${Object.keys(RUNNERS).join(', ')} (default: all)
   --clients a,b    ${CLIENTS.join(', ')} (default: all)
@@ -138,13 +137,8 @@ const project = await install(values.node)
 const version = (await run(project.node, ['-p', 'process.versions.node'])).stdout.toString().trim()
 const runs: (readonly [Runner, TestRun])[] = []
 for (const client of clients) {
-  if (client === 'platformatic' && Number(version.split('.')[0]) < PLATFORMATIC_NODE) {
-    reportCounts({ skipped: 1 })
-    process.stdout.write(`platformatic: left out, because it needs Node ${PLATFORMATIC_NODE}\n`)
-  } else {
-    for (const runner of parts.includes('clients') ? runners : []) runs.push([runner, clientRun(runner, client, rounds)])
-    for (const runner of parts.includes('simulations') ? runners : []) runs.push([runner, simulationRun(runner, client, rounds)])
-  }
+  for (const runner of parts.includes('clients') ? runners : []) runs.push([runner, clientRun(runner, client, rounds)])
+  for (const runner of parts.includes('simulations') ? runners : []) runs.push([runner, simulationRun(runner, client, rounds)])
 }
 for (const runner of parts.includes('simulations') ? runners : []) runs.push([runner, coresRun(runner)], [runner, postgresRun(runner)])
 for (const runner of parts.includes('situations') ? runners : [])

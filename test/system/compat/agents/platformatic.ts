@@ -1,4 +1,4 @@
-// @platformatic/kafka 2.15 with Node 26. Its consumer streams need a group. Its `fetch` does not, and returns parsed batches.
+// @platformatic/kafka 2.15. Its consumer streams need a group. Its `fetch` does not, and returns parsed batches.
 import { type Agent, bytes, load, serve, text } from './serve.ts'
 
 interface Platformatic {

@@ -8,8 +8,6 @@ import type { CompatRecord, Speech } from '../records.ts'
 export interface LibraryOptions {
   readonly name: 'kafkajs' | 'platformatic' | 'librdkafka'
   readonly version: string
-  /** Path of the node binary that runs the agent. */
-  readonly node: string
   /** Directory that contains node_modules. */
   readonly packages: string
   readonly bootstrap: string
@@ -21,7 +19,7 @@ export interface LibraryOptions {
 export async function openLibrary(options: LibraryOptions): Promise<Client> {
   const script = built(`test/system/compat/agents/${options.name}.js`)
   const agent = new AgentProcess({
-    command: options.node,
+    command: process.execPath,
     args: [script, options.bootstrap, options.packages],
     env: { KAFKAJS_NO_PARTITIONER_WARNING: '1' },
   })

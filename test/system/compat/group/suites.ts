@@ -34,7 +34,7 @@ export async function groupClients(
   wanted: (name: string) => boolean,
   skipped: (client: string, checks: string, why: string) => void,
 ): Promise<GroupClient[]> {
-  const { packages, npm, binding, newestNode, jars, go, python } = installed
+  const { packages, npm, binding, jars, go, python } = installed
   const version = (name: string) => {
     const file = join(packages, 'node_modules', name, 'package.json')
     return (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version
@@ -72,11 +72,11 @@ export async function groupClients(
       })
     },
     async platformatic() {
-      if (isMissing(newestNode)) return newestNode
+      if (isMissing(npm)) return npm
       return programClient({
         ...{ name: 'platformatic', version: version('@platformatic/kafka'), statics: true, commitsWhatItGives: true },
         ...{ handsOutStale: true, staticsLeave: true },
-        ...{ command: newestNode, args: [nodeProgram('platformatic')], bootstrap, packages },
+        ...{ command: node, args: [nodeProgram('platformatic')], bootstrap, packages },
       })
     },
     ottla: async () =>

@@ -34,8 +34,7 @@ async function install(): Promise<string> {
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
   for (const file of ['package.json', 'package-lock.json']) copyFileSync(join(SOURCES, file), join(folder, file))
-  // @kafkajs/confluent-schema-registry 4 asks for Node 22, and works with Node 20.
-  const quiet = ['--engine-strict=false', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error']
+  const quiet = ['--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error']
   await run('npm', ['ci', ...quiet], { cwd: folder, timeoutMs: 580_000 })
   writeFileSync(done, lock)
   return folder

@@ -1,17 +1,7 @@
 // The client libraries of the matrix, and the timeouts with which each one runs.
 import { join } from 'node:path'
 import { built, ROOT } from '../../../../build/root.ts'
-import {
-  cacheDirectory,
-  compileJava,
-  goPrograms,
-  isMissing,
-  kafkaJars,
-  MissingTool,
-  nodeOf,
-  npmPackages,
-  pythonPackages,
-} from '../../../harness/install.ts'
+import { cacheDirectory, compileJava, goPrograms, kafkaJars, npmPackages, pythonPackages } from '../../../harness/install.ts'
 import type { Command } from '../../../harness/process.ts'
 import type { ShortTimeouts } from './programs/protocol.ts'
 
@@ -94,10 +84,7 @@ function node(program: string, ...library: string[]): Command {
 }
 
 async function platformatic(): Promise<Command> {
-  const folder = await packages()
-  const command = nodeOf(folder)
-  if (isMissing(command)) throw new MissingTool(`@platformatic/kafka ${command.missing}`)
-  return { ...node('platformatic', folder, '@platformatic/kafka'), command }
+  return node('platformatic', await packages(), '@platformatic/kafka')
 }
 
 async function packages(): Promise<string> {

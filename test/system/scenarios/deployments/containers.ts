@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { CLI, WITHOUT_CERTIFICATES } from '../../../harness/broker.ts'
+import { CLI } from '../../../harness/broker.ts'
 import type { Network } from '../../../harness/network.ts'
 import { type Command, run } from '../../../harness/process.ts'
 
@@ -45,7 +45,7 @@ export function commandsOf(containers: readonly Container[], network: Network, f
         .replace(volumePath, volume)
         .replace(secretPath, secret)
     const variables = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, here(value)]))
-    return { command: process.execPath, args: [CLI, ...command.slice(1).map(here)], env: { ...WITHOUT_CERTIFICATES, ...variables } }
+    return { command: process.execPath, args: [CLI, ...command.slice(1).map(here)], env: variables }
   }
 }
 

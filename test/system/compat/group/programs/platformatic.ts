@@ -1,4 +1,4 @@
-// @platformatic/kafka 2.15 with Node 26: eager, round-robin. Commits each record before it reads the next one.
+// @platformatic/kafka 2.15: eager, round-robin. Commits each record before it reads the next one.
 import { brokers, fail, type GroupTool, load, orders, say, serve } from './program.ts'
 
 interface Platformatic {
