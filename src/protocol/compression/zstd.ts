@@ -41,14 +41,14 @@ export function zstdUnpack(bytes: Uint8Array, maxOutputBytes: number): Buffer {
   return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
 }
 
-/** @param o.frameBytes  the most that the blocks of the frame may hold */
+/** @param o.frameBytes  the most that the headers of the frame allow */
 function decompressFrame(frame: Buffer, o: { readonly frameBytes: number; readonly leftBytes: number }): Buffer {
   try {
     return zlib.zstdDecompressSync(frame, { maxOutputLength: Math.max(1, Math.min(o.frameBytes, o.leftBytes)), chunkSize: 64 * 1024 })
   } catch (cause) {
     if ((cause as { code?: unknown }).code !== 'ERR_BUFFER_TOO_LARGE')
       throw new ProtocolError(`zstd: ${(cause as Error).message}`, { cause })
-    throw o.leftBytes < o.frameBytes ? overCap('zstd', o.leftBytes) : damaged('more output than the blocks of a frame can hold')
+    throw o.leftBytes < o.frameBytes ? overCap('zstd', o.leftBytes) : damaged('more output than the headers of a frame allow')
   }
 }
 
@@ -108,7 +108,8 @@ function walkFrame(b: Buffer, start: number, maxWindowBytes: number): Frame {
   if (descriptor & 0x04) p += 4 // checksum
   if (p > b.length) throw damaged('a truncated frame')
   if (contentBytes !== undefined && contentBytes > maxOutputBytes) throw damaged(`a frame that declares ${contentBytes} bytes`)
-  return { start, end: p, maxOutputBytes }
+  // High levels split their input into many small blocks, so the declared size is the better bound.
+  return { start, end: p, maxOutputBytes: contentBytes ?? maxOutputBytes }
 }
 
 const BLOCK_RLE = 1
