@@ -59,7 +59,7 @@ function attributeText(attribute: Element): string {
   return `${name}=${text.replace(/^[ \r]+|[ \r]+$/g, blanks => blanks.replace(/[ \r]/g, '\\$&'))}`
 }
 
-/** Java 17 reads every kind of text as UTF-8. Then Müller and Möller in Latin-1 are the same user. */
+/** Not every text is UTF-8. If all were read so, Müller and Möller in Latin-1 would be the same user. */
 function textOf({ encoded, content }: Element): string {
   if (encoded[0] === BMP_STRING && content.length % 2 === 0) return Buffer.from(content).swap16().toString('utf16le')
   return content.toString(isUtf8(content) ? 'utf8' : 'latin1')

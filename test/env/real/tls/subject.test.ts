@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { subjectOf } from '../../../../src/env/real/tls/subject.ts'
 
-// The certificates were made with openssl. The texts are those of X500Principal.getName() in Java 17.
+// The certificates were made with openssl. The texts are those of X500Principal.getName() in Java 25.
 test.each([
   [
     'numbered',
