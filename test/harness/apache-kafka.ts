@@ -1,9 +1,9 @@
 // Apache Kafka on this machine: the broker that tests and benchmarks compare Ottla with, and its Java tools.
-// Needs Java 17 or newer. Maven fetches the jars once, with the user's own settings (install.ts).
+// Needs Java 25 or newer. Maven fetches the jars once, with the user's own settings (install.ts).
 // A broker has Kafka's defaults and the JVM options of kafka-server-start.sh. KAFKA_HEAP changes its heap of 1g.
 import { join } from 'node:path'
 import { ROOT } from '../../build/root.ts'
-import { cacheDirectory, kafkaJars } from './install.ts'
+import { cacheDirectory, KAFKA_JVM, kafkaJars } from './install.ts'
 import { type Command, type Finished, type RunOptions, run } from './process.ts'
 
 /** The release that benchmarks and tools use, unless the caller names another one. */
@@ -21,7 +21,8 @@ export class LocalKafka {
   readonly javaOptions: readonly string[]
 
   private constructor(libs: string) {
-    this.javaOptions = [`-Dlog4j2.configurationFile=${join(ROOT, 'test/harness/log4j2.properties')}`, '-cp', join(libs, '*')]
+    const logging = `-Dlog4j2.configurationFile=${join(ROOT, 'test/harness/log4j2.properties')}`
+    this.javaOptions = [...KAFKA_JVM, logging, '-cp', join(libs, '*')]
   }
 
   /**

@@ -8,6 +8,16 @@ import { basename, dirname, join } from 'node:path'
 import { lastLines, type RunOptions, run } from './process.ts'
 
 export const JAVA_VERSIONS = ['4.4.0', '4.3.1', '3.9.2'] as const
+/**
+ * Options of `java` for every program with Kafka's jars. Their codecs load native code and use `sun.misc.Unsafe`, and the warnings about
+ * that would hide a tool's own errors. Without the encodings, a tool prints `?` for "ü" in the locale C.
+ */
+export const KAFKA_JVM = [
+  '--enable-native-access=ALL-UNNAMED',
+  '--sun-misc-unsafe-memory-access=allow',
+  '-Dstdout.encoding=UTF-8',
+  '-Dstderr.encoding=UTF-8',
+]
 /** The version that also runs Kafka Connect with its file connectors. */
 export const CONNECT_VERSION = '4.3.1'
 /** Jars for a version besides Kafka's tools. The word count of Kafka Streams runs with a newer release than its own. */
@@ -191,9 +201,9 @@ ${dependency('org.apache.logging.log4j', 'log4j-slf4j-impl', '2.24.3')}
 
 async function needJava(): Promise<void> {
   const found = await run('java', ['-version']).catch(() => undefined)
-  if (found === undefined) throw new MissingTool('Apache Kafka needs Java 17 or newer, and no java is on the PATH')
+  if (found === undefined) throw new MissingTool('These tests need Java 25 or newer, and no java is on the PATH')
   const version = /version "((\d+)[^"]*)"/.exec(found.stderr)
-  if (Number(version?.[2]) < 17) throw new MissingTool(`Apache Kafka needs Java 17 or newer, and the java on the PATH is ${version?.[1]}`)
+  if (Number(version?.[2]) < 25) throw new MissingTool(`These tests need Java 25 or newer, and the java on the PATH is ${version?.[1]}`)
 }
 
 /**

@@ -22,7 +22,7 @@ export async function install(target: Target): Promise<string> {
   const jars = join(libs, '*')
   const sources = readdirSync(join(FOLDER, 'shim')).map(name => join(FOLDER, 'shim', name))
   const shim = await cached('shim', [pom, ...sources], async out => {
-    const flags = [...CHEAP_JVM.map(flag => `-J${flag}`), '-proc:none', '--release', '17', '-Xlint:all,-path,-classfile', '-Werror']
+    const flags = [...CHEAP_JVM.map(flag => `-J${flag}`), '-proc:none', '--release', '25', '-Xlint:all,-path,-classfile', '-Werror']
     await run('javac', [...flags, '-cp', jars, '-d', out, ...sources], { timeoutMs })
     await run('java', [...CHEAP_JVM, '-cp', [out, jars].join(delimiter), 'shim.Patches', out], { timeoutMs })
   })

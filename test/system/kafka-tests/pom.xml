@@ -103,6 +103,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId><artifactId>connect-test-plugins</artifactId><version>${kafka}</version>
     </dependency>
+    <!-- The versions from here on change only with Kafka's. Its test jars were compiled with them, and bring parts of JUnit 5.13. -->
     <dependency>
       <groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><version>1.13.1</version>
     </dependency>

@@ -5,6 +5,7 @@ import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { built } from '../../../build/root.ts'
+import { KAFKA_JVM } from '../../harness/install.ts'
 import { CHEAP_JVM, type Target } from './install.ts'
 import type { Run } from './verdict.ts'
 
@@ -90,6 +91,9 @@ function startJvm({ classPath, on, layout }: WorkerOptions) {
   }
   const flags = [
     ...CHEAP_JVM,
+    ...KAFKA_JVM,
+    // Mockito attaches itself as an agent.
+    '-XX:+EnableDynamicAgentLoading',
     '-Xmx3g',
     '-Xmn128m',
     ...(process.platform === 'linux' ? ['-XX:+UseTransparentHugePages'] : []),

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { ROOT } from '../../../../build/root.ts'
 import type { ExperimentResult } from '../../../../src/products/chaos/program-run/result.ts'
 import type { ClientName } from '../../../../src/products/chaos/story/clients.ts'
-import { cacheDirectory, goPrograms, pythonPackages } from '../../../harness/install.ts'
+import { cacheDirectory, goPrograms, KAFKA_JVM, pythonPackages } from '../../../harness/install.ts'
 import { run } from '../../../harness/process.ts'
 import { SERVERS, type Server } from './servers.ts'
 
@@ -127,7 +127,7 @@ const BUILDS: Readonly<Record<Language, (sources: string, cache: string) => Prom
   },
   async java(sources) {
     await run('mvn', ['--batch-mode', '--quiet', 'compile'], { cwd: sources, timeoutMs: 400_000 })
-    return name => ['java', ...LIGHT_JVM, '-cp', `${sources}/target/classes:${sources}/target/libs/*`, `shop.${name}`]
+    return name => ['java', ...LIGHT_JVM, ...KAFKA_JVM, '-cp', `${sources}/target/classes:${sources}/target/libs/*`, `shop.${name}`]
   },
 }
 

@@ -1,7 +1,7 @@
 // Apache Kafka's own command line tools, run from their jars. Each call starts a JVM, as for users.
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { CONNECT_VERSION, JAVA_VERSIONS } from '../../../harness/install.ts'
+import { CONNECT_VERSION, JAVA_VERSIONS, KAFKA_JVM } from '../../../harness/install.ts'
 import { type Finished, type RunOptions, run } from '../../../harness/process.ts'
 import {
   type Check,
@@ -111,7 +111,7 @@ export class JavaTools {
 /** Returns the arguments of `java` for a class in these jars. */
 export function javaArguments(jars: string, className: string, args: readonly string[], jvm: readonly string[] = []): string[] {
   const classPath = `${join(jars, '..', 'log4j')}:${join(jars, '*')}`
-  return ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dfile.encoding=UTF-8', ...jvm, '-cp', classPath, className, ...args]
+  return ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', ...KAFKA_JVM, ...jvm, '-cp', classPath, className, ...args]
 }
 
 // Versions 4.x log with log4j 2, and versions 3.x with log4j 1.

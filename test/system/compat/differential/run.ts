@@ -1,6 +1,6 @@
 // npm run prove -- differential [KAFKA OTTLA]: sends the same raw requests to Apache Kafka and to Ottla, and lists every answer that
 // differs.
-// With two addresses (host:port) it uses these brokers. Otherwise it starts both; Kafka needs Java 17 and Maven.
+// With two addresses (host:port) it uses these brokers. Otherwise it starts both; Kafka needs Java 25 and Maven.
 // With --permissions it asks Kafka alone, as a client with few permissions (differential/permissions.ts); the address of a running one may
 // follow. Parts that always differ are removed (differential/normalise.ts).
 // Intended differences are listed in differential/allowed.ts with their reasons.

@@ -32,7 +32,7 @@ final class OttlaNode {
 
     OttlaNode(SharedServer shared) {
         this.shared = shared;
-        logDirectory = Path.of(isBroker() ? config().logDirs().get(0) : config().metadataLogDir()).toAbsolutePath();
+        logDirectory = Path.of(isBroker() ? config().logDirs().getFirst() : config().metadataLogDir()).toAbsolutePath();
         directory = Path.of(System.getProperty("java.io.tmpdir"), "ottla-" + clusterId() + "-" + config().nodeId());
     }
 
@@ -102,7 +102,7 @@ final class OttlaNode {
 
     /** Kafka's controller listener, which becomes Ottla's admin listener. */
     String adminListener() {
-        return config().controllerListenerNames().get(0);
+        return config().controllerListenerNames().getFirst();
     }
 
     List<Endpoint> listeners() {

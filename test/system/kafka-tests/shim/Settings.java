@@ -71,12 +71,11 @@ final class Settings {
     }
 
     private static String textOf(Object value) {
-        if (value instanceof Collection<?> list) {
-            return list.stream().map(Settings::textOf).collect(Collectors.joining(","));
-        }
-        if (value instanceof Class<?> type) {
-            return type.getName();
-        }
-        return value instanceof Password password ? password.value() : value.toString();
+        return switch (value) {
+            case Collection<?> list -> list.stream().map(Settings::textOf).collect(Collectors.joining(","));
+            case Class<?> type -> type.getName();
+            case Password password -> password.value();
+            default -> value.toString();
+        };
     }
 }

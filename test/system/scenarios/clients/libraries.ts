@@ -1,7 +1,7 @@
 // The client libraries of the matrix, and the timeouts with which each one runs.
 import { join } from 'node:path'
 import { built, ROOT } from '../../../../build/root.ts'
-import { cacheDirectory, compileJava, goPrograms, kafkaJars, npmPackages, pythonPackages } from '../../../harness/install.ts'
+import { cacheDirectory, compileJava, goPrograms, KAFKA_JVM, kafkaJars, npmPackages, pythonPackages } from '../../../harness/install.ts'
 import type { Command } from '../../../harness/process.ts'
 import type { ShortTimeouts } from './programs/protocol.ts'
 
@@ -64,7 +64,7 @@ async function java(version: string): Promise<Command> {
   const classes = await compileJava(join(PROGRAMS, 'JavaAgent.java'), jars)
   const small = ['-Xmx256m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
   const logging = `-Dlog4j2.configurationFile=${join(ROOT, 'test/harness/log4j2.properties')}`
-  return { command: 'java', args: [...small, logging, '-cp', `${classes}:${jars}`, 'JavaAgent'] }
+  return { command: 'java', args: [...small, ...KAFKA_JVM, logging, '-cp', `${classes}:${jars}`, 'JavaAgent'] }
 }
 
 async function python(program: string): Promise<Command> {
