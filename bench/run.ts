@@ -32,7 +32,7 @@ Measures the rows of docs/operate/performance.md beside Apache Kafka, in 15 to 2
   --archive ADDRESS  a bucket for the cells with tiered storage (default: a temporary folder)
   --report           afterwards, write the saved figures into README.md, docs/operate/performance.md and bench/README.md
   --report-only      the same without measuring
-Figures are printed, and saved in bench/results/. Needs Linux, Java 17, Maven, gcc and librdkafka; bench/README.md has the rest.
+Figures are printed, and saved in bench/results/. Needs Linux, Java 25, Maven, gcc and librdkafka; bench/README.md has the rest.
 `
 
 const OPTIONS = {

@@ -1,4 +1,4 @@
-// The jars, as a Maven repository in release/maven. It needs Java 17 and Maven.
+// The jars, as a Maven repository in release/maven. It needs Java 25 and Maven 3.10.
 // - ottla-junit, ottla-spring and ottla-testcontainers: the code of packages/java, with its sources.
 // - ottla-runtime-PLATFORM: Node and the program. `Installation.java` in packages/java unpacks it.
 import { execFileSync } from 'node:child_process'
@@ -52,7 +52,7 @@ function compile(): void {
   try {
     execFileSync('mvn', ['--batch-mode', '--quiet', '-Dmaven.test.skip', `-Drevision=${VERSION}`, 'clean', 'package'], options)
   } catch (cause) {
-    throw new Error('The jars could not be built. They need Java 17 and Maven (mvn); --only builds the other parts.', { cause })
+    throw new Error('The jars could not be built. They need Java 25 and Maven 3.10 (mvn); --only builds the other parts.', { cause })
   }
 }
 

@@ -15,13 +15,15 @@
 
   <properties>
     <revision>0.7.0</revision>
-    <!-- Chooses the versions of JUnit, Spring and Kafka's client. The jars are compiled with this one, and also tested with Boot 4. -->
+    <!-- Chooses the versions of JUnit and Spring. The jars are compiled with this one, and also tested with Boot 4. -->
     <boot.version>3.5.16</boot.version>
+    <!-- Kafka's client for the tests without Spring. Older Boots choose one before 3.9.1, which cannot log in on Java 25. -->
+    <kafka.version>4.4.0</kafka.version>
     <!-- The tests take Node and the program from the jar that `npm run dist` has written for this platform. -->
     <ottla.platform>linux-x64</ottla.platform>
     <ottla.repository>${project.basedir}/../../../release/maven</ottla.repository>
     <ottla.runtime>ottla-runtime-${ottla.platform}</ottla.runtime>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
   </properties>
@@ -59,16 +61,34 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <inherited>false</inherited>
+        <configuration>
+          <rules>
+            <requireJavaVersion><version>25</version></requireJavaVersion>
+            <requireMavenVersion><version>3.10</version></requireMavenVersion>
+          </rules>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-clean-plugin</artifactId>
-        <version>3.4.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <compilerArgs>
             <arg>-Xlint:all</arg>
@@ -80,7 +100,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
           <additionalClasspathElements>
@@ -90,7 +110,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <archive>
             <addMavenDescriptor>false</addMavenDescriptor>
@@ -118,7 +138,7 @@
           <dependency>
             <groupId>com.puppycrawl.tools</groupId>
             <artifactId>checkstyle</artifactId>
-            <version>12.3.1</version>
+            <version>14.6.0</version>
           </dependency>
         </dependencies>
         <executions>

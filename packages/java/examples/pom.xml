@@ -8,7 +8,7 @@
 
   <properties>
     <ottla.release>${project.basedir}/../../../release</ottla.release>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 
@@ -83,11 +83,11 @@
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <compilerArgs>
             <arg>-Xlint:all</arg>
@@ -98,7 +98,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>
@@ -110,7 +110,7 @@
         <activeByDefault>true</activeByDefault>
       </activation>
       <properties>
-        <boot.version>4.2.0</boot.version>
+        <boot.version>4.2.1</boot.version>
         <kafka.group>org.springframework.boot</kafka.group>
         <kafka.artifact>spring-boot-starter-kafka</kafka.artifact>
         <testcontainers.prefix>testcontainers-</testcontainers.prefix>

@@ -16,6 +16,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
+      <version>${kafka.version}</version>
       <scope>test</scope>
     </dependency>
     <!-- Jackson 2 with Boot 3, and Jackson 3 with Boot 4. -->

@@ -11,18 +11,16 @@ final class Data {
     }
 
     static Map<String, String> of(Object value, Jackson jackson) {
-        if (value == null) {
-            return null;
-        }
-        if (value instanceof byte[] bytes) {
-            return Map.of("base64", Base64.getEncoder().encodeToString(bytes));
-        }
-        if (value instanceof CharSequence text) {
-            return Map.of("text", text.toString());
-        }
-        // A single UUID, time or enum is stored without quotes, as Kafka's UUIDSerializer does.
-        String json = Json.write(value, jackson);
-        return json.startsWith("\"") ? Map.of("text", (String) Json.read(json)) : Map.of("json", json);
+        return switch (value) {
+            case null -> null;
+            case byte[] bytes -> Map.of("base64", Base64.getEncoder().encodeToString(bytes));
+            case CharSequence text -> Map.of("text", text.toString());
+            default -> {
+                // A single UUID, time or enum is stored without quotes, as Kafka's UUIDSerializer does.
+                String json = Json.write(value, jackson);
+                yield json.startsWith("\"") ? Map.of("text", (String) Json.read(json)) : Map.of("json", json);
+            }
+        };
     }
 
     static <T> T value(Object data, Class<T> type, Jackson jackson) {

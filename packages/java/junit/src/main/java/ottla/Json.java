@@ -35,21 +35,18 @@ final class Json {
 
     /** Jackson writes only the parts that are no map, collection, string, number or boolean. */
     static String write(Object value, Jackson jackson) {
-        if (value instanceof CharSequence string) {
-            return quote(string);
-        }
-        if (value instanceof Map<?, ?> map) {
-            return map.entrySet().stream()
+        return switch (value) {
+            case null -> "null";
+            case CharSequence string -> quote(string);
+            case Map<?, ?> map -> map.entrySet().stream()
                     .map(entry -> quote(String.valueOf(entry.getKey())) + ":" + write(entry.getValue(), jackson))
                     .collect(Collectors.joining(",", "{", "}"));
-        }
-        if (value instanceof Collection<?> items) {
-            return items.stream().map(item -> write(item, jackson)).collect(Collectors.joining(",", "[", "]"));
-        }
-        if (value instanceof Number number && !Double.isFinite(number.doubleValue())) {
-            throw new IllegalArgumentException("JSON has only finite numbers, but got " + number + ".");
-        }
-        return value == null || value instanceof Boolean || value instanceof Number ? String.valueOf(value) : jackson.write(value);
+            case Collection<?> items -> items.stream().map(item -> write(item, jackson)).collect(Collectors.joining(",", "[", "]"));
+            case Number number when !Double.isFinite(number.doubleValue()) ->
+                throw new IllegalArgumentException("JSON has only finite numbers, but got " + number + ".");
+            case Boolean _, Number _ -> value.toString();
+            default -> jackson.write(value);
+        };
     }
 
     /** Escapes all other characters. The JVM passes variables to a process in the encoding of its locale. */

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * @param ready  the line that the process prints when it serves
  */
 record ServerProcess(Process process, Map<?, ?> ready) {
-    private static final int STOP_SECONDS = 5;
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
     /** The flags of the command line, with the options that they come from. */
     private static final Map<String, String> OPTIONS = Map.of("-n", "the number of nodes", "-X", "a broker setting", "--port", "ports",
             "--user", "users", "--host", "host", "--node-id", "firstNodeId");
@@ -38,9 +38,8 @@ record ServerProcess(Process process, Map<?, ?> ready) {
                 throw new IllegalStateException("Ottla did not start: " + inJavaWords(reason.strip()));
             }
             // Build tools capture System.err, but not the stream that a child process inherits.
-            Thread log = new Thread(() -> process.errorReader(UTF_8).lines().forEach(text -> System.err.println(text)), "ottla-log");
-            log.setDaemon(true);
-            log.start();
+            Thread.ofPlatform().daemon().name("ottla-log")
+                    .start(() -> process.errorReader(UTF_8).lines().forEach(text -> System.err.println(text)));
             return new ServerProcess(process, (Map<?, ?>) Json.read(line));
         } catch (IOException e) {
             throw new UncheckedIOException("Ottla did not start: " + e.getMessage()
@@ -55,12 +54,12 @@ record ServerProcess(Process process, Map<?, ?> ready) {
     void stop() {
         try {
             process.getOutputStream().close();
-            if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(STOP_TIMEOUT)) {
                 process.destroyForcibly().waitFor();
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             process.destroyForcibly();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
         }

@@ -44,12 +44,12 @@ class ExtensionTest {
     void aTestThatRunsOutOfTimeWhileItWaitsIsCleanedUpAfter() {
         List<Throwable> errors = Engine.errors(Engine.run(1, TooSlow.class));
         assertEquals(1, errors.size(), errors::toString);
-        assertInstanceOf(TimeoutException.class, errors.get(0));
+        assertInstanceOf(TimeoutException.class, errors.getFirst());
     }
 
     @Test
     void aConfigWithoutAValueIsNamed() {
-        String message = Engine.errors(Engine.run(1, Mistyped.class)).get(0).getMessage();
+        String message = Engine.errors(Engine.run(1, Mistyped.class)).getFirst().getMessage();
         assertTrue(message.contains("key=value, but got \"num.partitions\""), message);
     }
 

@@ -37,7 +37,7 @@ class InstallationTest {
     @Test
     void completesAnUnpackingThatWasCutShortAndLeavesWholeFilesAlone() throws IOException {
         List<String> command = installation(Installation.ofThisMachine().platform()).command();
-        Path node = Path.of(command.get(0));
+        Path node = Path.of(command.getFirst());
         Path program = Path.of(command.get(1));
         Path licence = node.resolveSibling("LICENSE");
         Object unpackedAt = Files.getLastModifiedTime(node);

@@ -51,7 +51,7 @@ class IsolationTest {
             }
             kafka.createTopic(Topic.named("orders"));
             kafka.send("orders", "test " + number);
-            assertEquals("test " + number, new String(Clients.consume(kafka, "billing", "orders", 1).get(0).value()));
+            assertEquals("test " + number, new String(Clients.consume(kafka, "billing", "orders", 1).getFirst().value()));
             kafka.assertRecords("orders", List.of("test " + number));
             kafka.assertLag("billing", 0);
             switch (number % 15) {

@@ -31,7 +31,7 @@ class ProcessTest {
         jvm.destroyForcibly();
 
         // A process that has ended has no command, even if nobody has collected its exit code yet.
-        while (children.get(0).info().command().isPresent()) {
+        while (children.getFirst().info().command().isPresent()) {
             Thread.sleep(20);
         }
         try (var files = Files.list(folder)) {

@@ -39,7 +39,7 @@ class RecordsTest {
     void kafkasConsumerGetsTheBytesThatWereSent(byte[] bytes, TestKafka kafka, @FreshTopic String topic) {
         kafka.send(Message.to(topic).key(bytes).value(bytes).header("h", bytes).header("h", "second"));
 
-        var read = Clients.consume(kafka, "readers", topic, 1).get(0);
+        var read = Clients.consume(kafka, "readers", topic, 1).getFirst();
         assertArrayEquals(bytes, read.key());
         assertArrayEquals(bytes, read.value());
         assertArrayEquals(bytes, read.headers().toArray()[0].value());
@@ -58,7 +58,7 @@ class RecordsTest {
         KafkaRecord read = kafka.nextRecord(topic);
         assertArrayEquals(bytes, read.keyBytes());
         assertArrayEquals(bytes, read.valueBytes());
-        assertArrayEquals(bytes, read.headers().get(0).bytes());
+        assertArrayEquals(bytes, read.headers().getFirst().bytes());
         assertEquals(bytes == null, read.value() == null);
     }
 
@@ -72,7 +72,7 @@ class RecordsTest {
 
         assertEquals(List.of(topic, 1, 1L, time, "k", List.of(1)),
                 List.of(sent.topic(), sent.partition(), sent.offset(), sent.timestamp(), sent.key(), sent.value()));
-        assertNull(sent.headers().get(0).text());
+        assertNull(sent.headers().getFirst().text());
         assertEquals(Arrays.asList(null, List.of(1)), kafka.records(topic).stream().map(KafkaRecord::value).toList());
     }
 

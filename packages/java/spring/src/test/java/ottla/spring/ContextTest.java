@@ -61,7 +61,7 @@ class ContextTest {
     @Test
     void aContextThatFailsToStartGivesItsClusterBack() {
         String before = run(DirtyAfterEach.class).getBrokersAsString();
-        assertTrue(errors(Broken.class).get(0).getCause().getMessage().contains("broken on " + before));
+        assertTrue(errors(Broken.class).getFirst().getCause().getMessage().contains("broken on " + before));
         assertEquals(before, run(DirtyAfterEach.class).getBrokersAsString());
     }
 

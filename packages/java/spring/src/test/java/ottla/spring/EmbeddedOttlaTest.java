@@ -70,7 +70,7 @@ class EmbeddedOttlaTest {
         try (Admin admin = admin(broker)) {
             var partitions = admin.describeTopics(List.of("orders")).allTopicNames().get().get("orders").partitions();
             assertEquals(3, partitions.size());
-            assertEquals(List.of(0, 1), partitions.get(0).replicas().stream().map(Node::id).sorted().toList());
+            assertEquals(List.of(0, 1), partitions.getFirst().replicas().stream().map(Node::id).sorted().toList());
         }
     }
 
@@ -88,7 +88,8 @@ class EmbeddedOttlaTest {
         try (Admin admin = admin(broker)) {
             var placed = new ConfigResource(ConfigResource.Type.TOPIC, "placed");
             assertEquals("compact", admin.describeConfigs(List.of(placed)).all().get().get(placed).get("cleanup.policy").value());
-            assertEquals(1, admin.describeTopics(List.of("placed")).allTopicNames().get().get("placed").partitions().get(0).leader().id());
+            var topic = admin.describeTopics(List.of("placed")).allTopicNames().get().get("placed");
+            assertEquals(1, topic.partitions().getFirst().leader().id());
         }
     }
 
