@@ -122,7 +122,7 @@ test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))('no valid valu
     const parse = (schema: JsonObject): ReturnType<typeof JSON_SCHEMA.parse> => JSON_SCHEMA.parse(JSON.stringify(schema), [])
     expect(parse(writer).whyUnreadable(parse(writer)), JSON.stringify(writer)).toEqual([])
     const isReadable = parse(reader).whyUnreadable(parse(writer)).length === 0
-    const [before, after] = [writer, reader].map(schema => new Validator(schema as Schema, '2020-12'))
+    const [before, after] = [writer, reader].map(schema => new Validator(schema as Schema))
     const values = [...PLAIN, ...Array.from({ length: 30 }, () => author.value(2))]
     const lost = values.filter(value => before!.validate(value).valid && !after!.validate(value).valid)
     if (isReadable) {
