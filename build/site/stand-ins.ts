@@ -1,10 +1,10 @@
 // In the tab, this module stands for all those that need Node (site.ts lists them). It has what three brokers and their clients call.
 // The other names exist only to be imported: the playground has no logins, no certificates, no streams and no patterns of topics,
 // and its only compression is gzip.
-import { hmac } from '@noble/hashes/hmac'
-import { md5 } from '@noble/hashes/legacy'
-import { pbkdf2 } from '@noble/hashes/pbkdf2'
-import { sha256, sha512 } from '@noble/hashes/sha2'
+import { hmac } from '@noble/hashes/hmac.js'
+import { md5 } from '@noble/hashes/legacy.js'
+import { pbkdf2 } from '@noble/hashes/pbkdf2.js'
+import { sha256, sha512 } from '@noble/hashes/sha2.js'
 import * as fflate from 'fflate'
 
 const HASHES = { md5, sha256, sha512 }
@@ -12,17 +12,19 @@ const HASHES = { md5, sha256, sha512 }
 type HashName = keyof typeof HASHES
 type Input = Uint8Array | string
 
-interface Digest<Result> {
-  update(input: Input): Digest<Result>
+interface Digest<Data, Result> {
+  update(data: Data): Digest<Data, Result>
   digest(): Result
 }
 
-function withBuffers(hash: Digest<Uint8Array>): Digest<Buffer> {
-  return { update: input => withBuffers(hash.update(input)), digest: () => Buffer.from(hash.digest()) }
+const bytesOf = (input: Input): Uint8Array => (typeof input === 'string' ? Buffer.from(input) : input)
+
+function withBuffers(hash: Digest<Uint8Array, Uint8Array>): Digest<Input, Buffer> {
+  return { update: input => withBuffers(hash.update(bytesOf(input))), digest: () => Buffer.from(hash.digest()) }
 }
 
-export const createHash = (name: HashName): Digest<Buffer> => withBuffers(HASHES[name].create())
-export const createHmac = (name: HashName, key: Input): Digest<Buffer> => withBuffers(hmac.create(HASHES[name], key))
+export const createHash = (name: HashName): Digest<Input, Buffer> => withBuffers(HASHES[name].create())
+export const createHmac = (name: HashName, key: Input): Digest<Input, Buffer> => withBuffers(hmac.create(HASHES[name], bytesOf(key)))
 export const timingSafeEqual = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0
 
 /** Each start of a node derives the same keys, which takes a tenth of a second in JavaScript. */
