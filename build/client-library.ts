@@ -119,7 +119,7 @@ const LATE = ['crypto', 'fs', 'net', 'os', 'stream', 'tls', 'zlib']
 export function withLateLoading(code: string, modules: readonly string[]): string {
   const late = modules.reduce((text, name) => {
     const local = `node_${name.replace('/', '_')}`
-    const atStart = new RegExp(`^let ${local} = require\\("node:${name}"\\);\\n(?:${local} = __toESM\\(.*\\n)?`, 'm')
+    const atStart = new RegExp(`^(?:let ${local} = require\\("node:${name}"\\);|${local} = [\\w.]*__toESM\\(.*)\\n`, 'gm')
     if (!atStart.test(text)) throw new Error(`the script does not load node:${name} as expected`)
     return text.replace(atStart, '').replaceAll(new RegExp(`\\b${local}\\b`, 'g'), `(${LATE_REQUIRE}("node:${name}"))`)
   }, code)

@@ -66,21 +66,17 @@ async function exportsOf(dist: string): Promise<Map<string, readonly string[]>> 
 /** Writes one declaration file for each entry point, and one with the types that several entry points share. */
 async function writeTypes(dist: string): Promise<void> {
   const hideInternal = { name: 'hide-internal', transform: (code: string, id: string) => withoutInternal(id, code) }
-  const joinTypes = dts({ dtsInput: true, emitDtsOnly: true, sourcemap: false, tsconfig: false })
+  // The input is declaration files, so no generator runs. The default generator would still demand a tsconfig.json.
+  const joinTypes = dts({ dtsOnly: true, generator: 'oxc', sourcemap: false, tsconfig: false })
   const input = { input: sources(dist, '.d.ts'), plugins: [hideInternal, joinTypes] }
   const chunks = await generate(input, {
     entryFileNames: '[name].d.cts',
     chunkFileNames: '[name].d.cts',
     codeSplitting: { groups: [{ name: 'types', minShareCount: 2 }] },
   })
-  for (const { fileName, code } of chunks) writeFileSync(join(dist, fileName), withLeadingComments(code.replace(/^\/\/.*\n/gm, '')))
+  for (const { fileName, code } of chunks) writeFileSync(join(dist, fileName), code.replace(/^\/\/.*\n/gm, ''))
   for (const entryPoint of ENTRY_POINTS)
     if (entryPoint.runner?.isModuleOnly) copyFileSync(join(dist, `${nameOf(entryPoint)}.d.cts`), join(dist, `${nameOf(entryPoint)}.d.mts`))
-}
-
-/** In an object type, the plugin puts a doc comment at the end of the line before its field, where editors do not find it. */
-function withLeadingComments(declarations: string): string {
-  return declarations.replace(/^( *)(.*;) (\/\*\*.*)$/gm, '$1$2\n$1$3')
 }
 
 function sources(dist: string, ending: string): Record<string, string> {
