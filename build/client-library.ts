@@ -121,7 +121,8 @@ export function withLateLoading(code: string, modules: readonly string[]): strin
     const local = `node_${name.replace('/', '_')}`
     const atStart = new RegExp(`^(?:let ${local} = require\\("node:${name}"\\);|${local} = [\\w.]*__toESM\\(.*)\\n`, 'gm')
     if (!atStart.test(text)) throw new Error(`the script does not load node:${name} as expected`)
-    return text.replace(atStart, '').replaceAll(new RegExp(`\\b${local}\\b`, 'g'), `(${LATE_REQUIRE}("node:${name}"))`)
+    // The default export of a module of Node is the module itself.
+    return text.replace(atStart, '').replaceAll(new RegExp(`\\b${local}(?:\\.default)?\\b`, 'g'), `(${LATE_REQUIRE}("node:${name}"))`)
   }, code)
   // Only the code of functions is indented.
   const inFunctions = late.replace(/^\s.*\brequire\(".*$/gm, line =>

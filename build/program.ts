@@ -39,7 +39,7 @@ const IMPORTED_BY_A_NODE: readonly RegExp[] = [
   /\/node_modules\/level\/index\.js$/,
 ]
 
-/** Modules of Node that take much time to load, and that the start of a node in memory does not use. */
+/** Modules of Node that the start of a node in memory does not use. Most of them take much time to load. */
 const LATE = [
   'assert',
   'child_process',
@@ -47,6 +47,7 @@ const LATE = [
   'fs/promises',
   'http',
   'https',
+  'process',
   'readline',
   'readline/promises',
   'stream',
