@@ -16,6 +16,7 @@ const RUN_MS = 120_000
 const TOOLS = [
   'jest@30',
   'jest-environment-jsdom@30',
+  // The other tests use the latest Vitest. Users may still have this one.
   'vitest@4',
   'typescript-5@npm:typescript@5',
   'typescript-7@npm:typescript@7',

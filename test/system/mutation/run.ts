@@ -21,7 +21,7 @@ const HELP = `npm run prove -- mutate [options]
 `
 const COPIED = ['src', 'bin', 'build', 'fuzz', 'test', 'bench', 'package.json', 'tsconfig.json', 'vitest.config.ts']
 /** Vitest keeps compiled modules under a hash of their source, so only the changed file is compiled again. */
-const MODULE_CACHE = ['--experimental.fsModuleCache', '--experimental.fsModuleCachePath=module-cache']
+const MODULE_CACHE = ['--fsModuleCachePath=module-cache']
 /** A test file hangs if it takes this long, and also `HANG_FACTOR` times as long as without the bug. */
 const HANG_MS = 120_000
 const HANG_FACTOR = 5

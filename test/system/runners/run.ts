@@ -28,7 +28,7 @@ const CLIENTS = ['ottla', 'kafkajs', 'platformatic'] as const
 const REQUIRE_ES_MODULES = '--experimental-vm-modules'
 /** Signs that something is left open, although the process has ended. */
 const LEFT_OPEN = /did not exit|failed to exit|hanging-process|close timed out|may stay alive/
-const PACKAGES = ['jest@30', 'vitest@4', 'kafkajs@2.2.4', '@platformatic/kafka@2.15.0', 'pg@8', '@electric-sql/pglite@0.6']
+const PACKAGES = ['jest@30', 'vitest@5', 'kafkajs@2.2.4', '@platformatic/kafka@2.15.0', 'pg@8', '@electric-sql/pglite@0.6']
 const PARTS = ['clients', 'simulations', 'situations'] as const
 const INSTALL_MS = 600_000
 const TEST_MS = 60_000
