@@ -15,7 +15,7 @@ export function payloadOf(id: string): Buffer {
   name.copy(value)
   // Runs of equal bytes with different lengths, which can be compressed, but not to almost nothing.
   let state = hashText(id)
-  for (let at = name.length; at < value.length; ) {
+  for (let at = name.length; at < value.length;) {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0
     const run = 1 + (state >>> 28)
     value.fill(state >>> 16, at, Math.min(at + run, value.length))

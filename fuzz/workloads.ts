@@ -258,7 +258,7 @@ async function readPast(
   await admin.close()
   const [logStartOffset, endOffset] = [start!.offset, end!.offset]
   const records: SeenRecord[] = []
-  for (let offset = logStartOffset; offset < endOffset; ) {
+  for (let offset = logStartOffset; offset < endOffset;) {
     const partition = { partition: target.partition, fetchOffset: offset, partitionMaxBytes: 1 }
     const topics = [{ topic: target.topic, partitions: [partition] }]
     const request = { maxWaitMs: 0, minBytes: 0, maxBytes: 1 << 20, topics, forgottenTopicsData: [], rackId: '' }

@@ -147,7 +147,7 @@ async function readWithOurs({ bootstrap }: Peer, { topic, count }: Reading): Pro
     const consumer = kafka.consumer({ autoOffsetReset: 'none' })
     consumer.assign(Array.from({ length: PARTITIONS }, (_, partition) => ({ topic, partition, position: { offset: 0 } })))
     const begun = performance.now()
-    for (let left = count; left > 0; ) left -= (await consumer.poll({ maxWaitMs: 1000 })).length
+    for (let left = count; left > 0;) left -= (await consumer.poll({ maxWaitMs: 1000 })).length
     return (count * RECORD_BYTES) / 1e3 / (performance.now() - begun)
   } finally {
     await kafka.close()

@@ -18,8 +18,7 @@ const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url))
 const exec = promisify(execFile)
 
 type Cell =
-  | Omit<Extract<Task, { type: 'produce' }>, 'topic' | 'group'>
-  | Omit<Extract<Task, { type: 'consume' }>, 'topic' | 'group' | 'warm'>
+  Omit<Extract<Task, { type: 'produce' }>, 'topic' | 'group'> | Omit<Extract<Task, { type: 'consume' }>, 'topic' | 'group' | 'warm'>
 
 /** This share of the records that a client reads warms it up. */
 const WARM = 1 / 4
@@ -116,7 +115,7 @@ async function readBack(kafka: Kafka, topic: string, count: number, sizeBytes: n
   await using consumer = kafka.consumer()
   consumer.assign(Array.from({ length: PARTITIONS }, (_, partition) => ({ topic, partition, position: 'earliest' })))
   const check = new Check(sizeBytes)
-  for (let records = []; check.count < count; ) {
+  for (let records = []; check.count < count;) {
     records = await consumer.poll({ maxWaitMs: 10_000 })
     if (records.length === 0) break
     for (const { value } of records) check.add(value)

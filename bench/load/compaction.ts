@@ -34,7 +34,7 @@ async function fill(peer: Peer, count: number): Promise<void> {
   await withAdmin(peer, admin => admin.createTopics([{ name: TOPIC, numPartitions: 1, configs }]))
   const kafka = new Kafka({ bootstrapServers: peer.bootstrap })
   const producer = kafka.producer({ acks: 1, idempotent: false, lingerMs: 5, batchBytes: 131_072 })
-  for (let sent = 0; sent < count; ) {
+  for (let sent = 0; sent < count;) {
     const sending: Promise<unknown>[] = []
     for (let i = 0; i < RECORDS_AT_ONCE; i++, sent++) {
       // Each key occurs three times, distributed over the log.

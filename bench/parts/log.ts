@@ -63,7 +63,7 @@ async function run(size: number, partitions: number, flush: string, bytes: numbe
   // Buffers are reused after they were written. Allocating memory is the cost of the receiver, so it is not measured here.
   const buffers = Array.from({ length: 2 * window + partitions }, () => Buffer.from(template))
   const append = async (from: number, to: number) => {
-    for (let i = from; i < to; ) {
+    for (let i = from; i < to;) {
       while (i < to && batchesUnderWay < window) {
         const buffer = buffers[i % buffers.length]!
         setBaseOffset(buffer, 0, 0)
@@ -86,7 +86,7 @@ async function run(size: number, partitions: number, flush: string, bytes: numbe
   if (values.read) {
     const readAll = async () => {
       for (const log of logs) {
-        for (let offset = 0; offset < log.logEndOffset; ) {
+        for (let offset = 0; offset < log.logEndOffset;) {
           offset = (await log.read({ offset, maxBytes: 1024 * 1024, endOffset: log.logEndOffset, minOneBatch: true })).nextOffset
         }
       }

@@ -85,7 +85,7 @@ async function stay(connection: Connection, names: { groupId: string; memberId: 
     return answer
   }
   const joining = { memberEpoch: 0, rebalanceTimeoutMs: 300_000, subscribedTopicNames: [TOPIC], topicPartitions: [] }
-  for (let answer = await send(joining); !crowd.isOver; ) {
+  for (let answer = await send(joining); !crowd.isOver;) {
     const { memberEpoch, assignment, heartbeatIntervalMs } = answer
     if (assignment === null) await pause(heartbeatIntervalMs)
     answer = await send({ memberEpoch, ...assignment })

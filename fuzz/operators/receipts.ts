@@ -98,7 +98,7 @@ export class Receipts {
       const wanted = [...ids.keys()].filter(offset => !isExcused(place, offset)).sort((a, b) => a - b)
       count += wanted.length
       const consumer = kafka.consumer({ autoOffsetReset: 'none' })
-      for (let position = -1, untilMs = clock.now() + PATIENCE_MS; wanted.length > 0; ) {
+      for (let position = -1, untilMs = clock.now() + PATIENCE_MS; wanted.length > 0;) {
         const lacking = `${wanted.length} acknowledged records of ${nameOf(place)} from offset ${wanted[0]} on`
         if (clock.now() > untilMs) throw new Error(`${lacking} cannot be read`)
         if (position !== wanted[0]) consumer.assign([{ ...place, position: { offset: (position = wanted[0]!) } }])

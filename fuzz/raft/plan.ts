@@ -47,17 +47,7 @@ export type Variant = 'plain' | 'short epochs' | 'stalls' | 'old copies'
 const VARIANTS: readonly Variant[] = ['plain', 'short epochs', 'stalls', 'stalls', 'old copies']
 
 export type Fault =
-  | 'crash'
-  | 'crashAll'
-  | 'wipe'
-  | 'cut'
-  | 'oneWay'
-  | 'isolate'
-  | 'pause'
-  | 'resign'
-  | 'slowDisk'
-  | 'falseAlarm'
-  | 'snapshot'
+  'crash' | 'crashAll' | 'wipe' | 'cut' | 'oneWay' | 'isolate' | 'pause' | 'resign' | 'slowDisk' | 'falseAlarm' | 'snapshot'
 
 const FAULTS: readonly Fault[] = [
   'crash',

@@ -114,7 +114,7 @@ export class Clients {
   async read(machine: Machine, state: PartitionState): Promise<ReplicaRead | undefined> {
     const records: ReadRecord[] = []
     const aborting = new Set<number | bigint>()
-    for (let offset = 0; ; ) {
+    for (let offset = 0; ;) {
       const response = await this.#fetch(machine, state, { offset, version: ANY_REPLICA })
       if (response === undefined) return undefined
       const { highWatermark, lastStableOffset, abortedTransactions } = response

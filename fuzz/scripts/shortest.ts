@@ -22,7 +22,7 @@ export async function shortestOf(failed: Played, options: Pick<SeedOptions, 'onW
     best = results.get(textOf(script)) ?? best
     return results.get(textOf(script)) !== undefined
   }
-  for (let before = ''; before !== textOf(best.script); ) {
+  for (let before = ''; before !== textOf(best.script);) {
     before = textOf(best.script)
     await shrink(best.script.steps, steps => fails({ steps }))
     for (const key of Object.keys(best.script.setup) as (keyof Setup)[]) {

@@ -52,7 +52,7 @@ export async function produce(scene: Scene, random: SeededRandom): Promise<void>
 
 /** Transactions that span segments. Two such producers overlap. */
 export async function transact(scene: Scene, transactionalId: string, random: SeededRandom): Promise<void> {
-  for (let number = 0; scene.isRunning(); ) {
+  for (let number = 0; scene.isRunning();) {
     const producer = scene.kafka.producer({ transactionalId, transactionTimeoutMs: 10_000 })
     for (let isWell = true; isWell && scene.isRunning(); await sleep(scene.clock, random.integer(500) * scene.slowness)) {
       const name = `${transactionalId}${number++}`

@@ -127,7 +127,7 @@ async function builtIn(env: NetworkEnv, sasl: Exclude<SaslOptions, Custom>, addr
   const credentials = await credentialsOf(sasl)
   return async send => {
     const { login, message: first } = beginLogin(credentials, env.random.bytes(18).toString('base64'))
-    for (let message = first; ; ) {
+    for (let message = first; ;) {
       const next = continueLogin(login, await send(message))
       if (next.type === 'done') return
       if (next.type === 'refused')

@@ -323,8 +323,7 @@ export interface KvOpenOptions {
 export type WhenFull = (error: EnvError) => Promise<boolean>
 
 export type KvOperation =
-  | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
-  | { readonly type: 'delete'; readonly key: Uint8Array }
+  { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array } | { readonly type: 'delete'; readonly key: Uint8Array }
 
 /** Keys are ordered as unsigned bytes. */
 export interface Kv {

@@ -57,9 +57,7 @@ interface BatchItem {
 
 /** The queue contains writes, and reads that must see all earlier writes. */
 type Item =
-  | BatchItem
-  | { readonly type: 'clear'; readonly range: KeyRange; readonly waiter: Waiter }
-  | { readonly type: 'read'; start(): void }
+  BatchItem | { readonly type: 'clear'; readonly range: KeyRange; readonly waiter: Waiter } | { readonly type: 'read'; start(): void }
 
 export class LevelKv implements Kv {
   readonly #database: LevelDb

@@ -93,7 +93,7 @@ export class LogTiers {
   async offsetForTimestamp(timestamp: number, endOffset: number): Promise<TimestampedOffset | undefined> {
     const log = this.#log
     // Search the remote records first. Repeat if retention deleted local segments meanwhile, because their records are now remote too.
-    for (let startOffset = log.logStartOffset; startOffset < Math.min(log.localStartOffset, endOffset); ) {
+    for (let startOffset = log.logStartOffset; startOffset < Math.min(log.localStartOffset, endOffset);) {
       const range = { startOffset, endOffset: Math.min(log.localStartOffset, endOffset) }
       const found = await this.remote.firstAtOrAfter(timestamp, range)
       if (found !== undefined) return found

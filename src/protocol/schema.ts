@@ -22,21 +22,7 @@ export interface Versions {
 }
 
 export type Kind =
-  | 'bool'
-  | 'i8'
-  | 'i16'
-  | 'u16'
-  | 'i32'
-  | 'u32'
-  | 'i64'
-  | 'big'
-  | 'f64'
-  | 'uuid'
-  | 'str'
-  | 'bytes'
-  | 'records'
-  | 'array'
-  | 'struct'
+  'bool' | 'i8' | 'i16' | 'u16' | 'i32' | 'u32' | 'i64' | 'big' | 'f64' | 'uuid' | 'str' | 'bytes' | 'records' | 'array' | 'struct'
 
 export interface Layout {
   readonly kind: Kind

@@ -523,7 +523,7 @@ export class Replicas implements Lease {
 
   async #work(slot: Slot, first: LifecycleWork): Promise<void> {
     try {
-      for (let next: LifecycleWork | undefined = first; next !== undefined; ) next = this.#perform(slot, await this.#do(slot, next))
+      for (let next: LifecycleWork | undefined = first; next !== undefined;) next = this.#perform(slot, await this.#do(slot, next))
     } catch (error) {
       this.#options.fail(error instanceof Error ? error : new Error(String(error)))
     }

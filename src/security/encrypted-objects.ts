@@ -59,7 +59,7 @@ async function* encryptedChunks(body: ObjectBody, o: { key: ArchiveKey; name: st
     filled = 0
   }
   for await (const chunk of chunksOf(body)) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const piece = chunk.subarray(at, at + PLAIN_BLOCK_BYTES - filled)
       block.set(piece, filled)
       filled += piece.length

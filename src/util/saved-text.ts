@@ -48,7 +48,7 @@ export function invalidUtf8At(bytes: Uint8Array): number {
   if (isUtf8(bytes)) return -1
   const text = viewOf(bytes).toString('utf8')
   let at = 0
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     // Invalid bytes are decoded as U+FFFD, but the text may also hold that character itself.
     const found = text.indexOf('\ufffd', from)
     at += Buffer.byteLength(text.slice(from, found))

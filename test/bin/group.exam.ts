@@ -48,7 +48,7 @@ describe('consume -g', () => {
     const [described] = jsonLines(await done(['group', 'describe', group, '--json']))
     expect(described.members.map((member: { partitions: unknown[] }) => member.partitions.length)).toEqual([1, 1])
     const read = () => members.flatMap(({ out }) => out.split('\n').filter(line => line !== ''))
-    for (const deadline = Date.now() + 15_000; read().length < 20 && Date.now() < deadline; )
+    for (const deadline = Date.now() + 15_000; read().length < 20 && Date.now() < deadline;)
       await new Promise(resolve => setTimeout(resolve, 20))
     for (const member of members) {
       member.child.kill('SIGINT')
@@ -207,7 +207,7 @@ test('cluster describe shows brokers and their leaderships', async () => {
 
 /** Waits until the group is stable and has this many members. */
 async function shared(group: string, memberCount: number): Promise<void> {
-  for (const deadline = Date.now() + 15_000; ; ) {
+  for (const deadline = Date.now() + 15_000; ;) {
     const { out } = await ottla(at('group', 'describe', group, '--json'))
     const described = jsonLines(out)[0]
     if (described?.state === 'Stable' && described.members.length === memberCount) return

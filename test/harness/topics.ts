@@ -41,7 +41,7 @@ export async function readLogs(
     const endOffset = await offsetOf('latest')
     const records: StoredRecord[] = []
     consumer.assign([{ topic, partition, position: 'earliest' }])
-    for (const deadline = performance.now() + TIMEOUT_MS; (await consumer.position({ topic, partition })) < endOffset; ) {
+    for (const deadline = performance.now() + TIMEOUT_MS; (await consumer.position({ topic, partition })) < endOffset;) {
       if (performance.now() > deadline) throw new Error(`${topic}-${partition} cannot be read up to its end offset ${endOffset}`)
       for (const record of await consumer.poll({ maxWaitMs: 200 })) if (record.offset < endOffset) records.push(storedRecord(record))
     }

@@ -15,7 +15,7 @@ function put(replica: LocalReplica, key: string, value: string | null): number {
 /** @returns the last value of each key */
 async function table({ log }: LocalReplica): Promise<Record<string, string>> {
   const values: Record<string, string> = {}
-  for (let offset = log.logStartOffset; offset < log.writtenOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.writtenOffset;) {
     const slice = await log.read({ offset, maxBytes: 1 << 20, endOffset: log.writtenOffset, minOneBatch: true })
     for (const { key, value } of recordsOf(slice)) values[`${key}`] = `${value}`
     offset = slice.nextOffset

@@ -412,7 +412,7 @@ export class ReplicationLab {
 
   async values(replica: LocalReplica, endOffset = Number.MAX_SAFE_INTEGER): Promise<string[]> {
     const values: string[] = []
-    for (let offset = replica.log.logStartOffset; ; ) {
+    for (let offset = replica.log.logStartOffset; ;) {
       const slice = await replica.log.read({ offset, maxBytes: 1 << 20, endOffset, minOneBatch: true })
       if (slice.sizeBytes === 0) return values
       for (const record of recordsOf(slice)) values.push(record.value!.toString())

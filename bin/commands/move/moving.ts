@@ -35,7 +35,7 @@ export async function begin(admin: Admin, moves: readonly Reassignment[], limit?
  */
 export async function untilMoved(admin: Admin, partitions: readonly Located[]): Promise<string[]> {
   const wanted = new Map(partitions.map(each => [nameOf(each), each.replicas.join()]))
-  for (let shownLeft = -1; ; ) {
+  for (let shownLeft = -1; ;) {
     const known = (await askWhere(admin)).filter(each => wanted.has(nameOf(each)))
     const isMeant = (each: Located) => wanted.get(nameOf(each)) === each.replicas.join()
     const left = known.filter(each => each.isMoving && isMeant(each)).length

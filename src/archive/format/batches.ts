@@ -55,7 +55,7 @@ export async function* readPartition(store: ObjectReader, { extents, logStartOff
 export async function* readExtent(store: ObjectReader, extent: Extent): AsyncGenerator<Buffer> {
   const summary = new BatchSummary()
   let rest: Buffer = Buffer.alloc(0)
-  for (let readBytes = 0; readBytes < extent.sizeBytes; ) {
+  for (let readBytes = 0; readBytes < extent.sizeBytes;) {
     const position = extent.position + readBytes
     const length = Math.min(READ_BYTES, extent.sizeBytes - readBytes)
     const bytes = await store.get(extent.name, { position, length })

@@ -69,7 +69,7 @@ async function* batchesFor({ replica, extent }: Patch): AsyncGenerator<Buffer> {
  * @param o.end  undefined: up to the end of the object, or to its next damage
  */
 async function* oldBytes(store: ObjectStore, name: string, o: { position: number; end: number | undefined }): AsyncGenerator<Buffer> {
-  for (let { position } = o; position < (o.end ?? Number.POSITIVE_INFINITY); ) {
+  for (let { position } = o; position < (o.end ?? Number.POSITIVE_INFINITY);) {
     const lengthUpTo = (multiple: number) => Math.min(multiple - (position % multiple), (o.end ?? Number.POSITIVE_INFINITY) - position)
     const wide = await unlessLost(store.get(name, { position, length: lengthUpTo(READ_BYTES) }))
     const length = lengthUpTo(wide === undefined ? PLAIN_BLOCK_BYTES : READ_BYTES)

@@ -50,7 +50,7 @@ export async function findSegments(store: ObjectStore, search: Search): Promise<
   const found: FoundSegment[] = []
   /** The objects that begin at or before `offset`, and are not known to end there. */
   let open: Listed[] = []
-  for (let offset = search.startOffset; offset < search.endOffset; ) {
+  for (let offset = search.startOffset; offset < search.endOffset;) {
     while (waiting.length > 0 && waiting.at(-1)!.baseOffset <= offset) open.push(waiting.pop()!)
     open.sort((a, b) => compareStamps(stampOf(b.name)!, stampOf(a.name)!))
     const last = found.at(-1)?.extent ?? search.before

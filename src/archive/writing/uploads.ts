@@ -97,7 +97,7 @@ export async function* readBatches(
   { baseOffset, endOffset }: Pick<LogRange, 'baseOffset' | 'endOffset'>,
   check: (offset: number) => void,
 ): AsyncGenerator<Buffer> {
-  for (let offset = baseOffset; offset < endOffset; ) {
+  for (let offset = baseOffset; offset < endOffset;) {
     check(offset)
     const slice = await log.read({ offset, endOffset, maxBytes: READ_BYTES, minOneBatch: true, withEmpty: true })
     try {

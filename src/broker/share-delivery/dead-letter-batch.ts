@@ -99,7 +99,7 @@ function failedAt(chunk: Buffer, p: number, { firstOffset, lastOffset }: FailedR
   try {
     const opened = openBatch(chunk, p, { maxBytes: MAX_UNPACKED_BYTES })
     const { walk } = opened
-    for (let offset = -1; offset < lastOffset && walk.next(); ) {
+    for (let offset = -1; offset < lastOffset && walk.next();) {
       offset = offsetIn(opened)
       if (offset >= firstOffset && offset <= lastOffset) found.push({ offset, key: walk.key(), value: walk.value() })
     }

@@ -235,7 +235,7 @@ export class InFlight {
       if (lastOffset < this.#startOffset) continue
       if (lastOffset >= this.endOffset)
         return refused(INVALID_REQUEST, 'Batch record not found. The last offset in request is past acquired records.')
-      for (let from = Math.max(firstOffset, this.#startOffset); from <= lastOffset; ) {
+      for (let from = Math.max(firstOffset, this.#startOffset); from <= lastOffset;) {
         const type = acknowledgeTypes[acknowledgeTypes.length > 1 ? from - firstOffset : 0]!
         let to = from
         if (acknowledgeTypes.length === 1) to = lastOffset

@@ -233,7 +233,7 @@ function refused(target: ShareTarget, errorCode: number): ShareRead {
 
 function batchesOf(chunk: Buffer): StoredBatch[] {
   const found: StoredBatch[] = []
-  for (let p = 0; p < chunk.length; ) {
+  for (let p = 0; p < chunk.length;) {
     const bytes = chunk.subarray(p, p + batch.batchSize(chunk, p))
     found.push({ firstOffset: batch.baseOffset(chunk, p), lastOffset: batch.lastOffset(chunk, p), bytes })
     p += bytes.length

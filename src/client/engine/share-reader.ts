@@ -110,7 +110,7 @@ export class ShareReader {
   /** Waits for this long, or until `end`. Returns false after `end`. */
   async pause(waitMs: number): Promise<boolean> {
     const { clock } = this.#cluster.env
-    for (const endsAtMs = clock.now() + waitMs; !this.#isOver && clock.now() < endsAtMs; )
+    for (const endsAtMs = clock.now() + waitMs; !this.#isOver && clock.now() < endsAtMs;)
       await within(clock, endsAtMs - clock.now(), new Promise<void>(resolve => void this.#wakers.push(resolve)))
     return !this.#isOver
   }

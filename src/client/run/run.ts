@@ -224,7 +224,7 @@ export class Run<R> implements Running {
   /** Resolves when the condition holds, or after `timeoutMs`. */
   async #until(holds: () => boolean, timeoutMs: number): Promise<void> {
     const { clock } = this.#reader.cluster.env
-    for (const endsAtMs = clock.now() + timeoutMs; !holds() && clock.now() < endsAtMs; )
+    for (const endsAtMs = clock.now() + timeoutMs; !holds() && clock.now() < endsAtMs;)
       await within(clock, endsAtMs - clock.now(), new Promise<void>(resolve => void this.#waiters.push(resolve)))
   }
 

@@ -219,7 +219,7 @@ export class LedPartition<S extends Shard> {
     const startedAt = this.#world.clock.now()
     const { log } = this.replica
     let endOffset = log.logEndOffset
-    for (let offset = log.logStartOffset; offset < endOffset; ) {
+    for (let offset = log.logStartOffset; offset < endOffset;) {
       const { chunks, nextOffset } = await log.read({ offset, maxBytes: LOAD_CHUNK_BYTES, endOffset, minOneBatch: true })
       if (this.#state !== 'loading') return
       // A follower that is elected may have records that are not written to the disk yet.

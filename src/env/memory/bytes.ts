@@ -40,7 +40,7 @@ export class PagedBytes {
   read(position: number, length: number, into?: Buffer): Buffer {
     const count = Math.max(0, Math.min(length, this.#size - position))
     const out = into === undefined ? Buffer.alloc(count) : into.subarray(0, count).fill(0)
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       const inPage = (position + at) % PAGE_BYTES
       const part = Math.min(PAGE_BYTES - inPage, count - at)
       const page = this.#pages[Math.floor((position + at) / PAGE_BYTES)]

@@ -6,8 +6,7 @@ import type { SeededRandom } from './random.ts'
 const PAGE_BYTES = 4096
 
 type FileChange =
-  | { readonly type: 'write'; readonly position: number; readonly bytes: Buffer }
-  | { readonly type: 'truncate'; readonly size: number }
+  { readonly type: 'write'; readonly position: number; readonly bytes: Buffer } | { readonly type: 'truncate'; readonly size: number }
 
 /** A file's durable bytes, and the changes since. */
 export class FileHistory {

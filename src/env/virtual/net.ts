@@ -295,7 +295,7 @@ export class SimNetwork {
     const host = process.host
     const ports = this.#portsOf(host)
     let port = options.port
-    if (port === 0) for (port = FIRST_FREE_PORT; ports.has(port); ) port++
+    if (port === 0) for (port = FIRST_FREE_PORT; ports.has(port);) port++
     if (ports.has(port)) throw new EnvError('EADDRINUSE', `listen on ${formatAddress({ host: options.host, port })}: it is in use`)
     const known = OWN_NAMES.has(options.host) || ALL_INTERFACES.has(options.host) || options.host === host.name
     if (!known)

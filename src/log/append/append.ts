@@ -70,7 +70,7 @@ export function appendFromClient(log: LogState, b: Buffer, o: LeaderAppend): App
 export function appendFromLeader(log: LogState, records: Buffer, o: FollowerAppend): void {
   const { leaderEpoch = Number.POSITIVE_INFINITY, bufferRef } = o
   if (log.refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, `Cannot append to the log: ${log.refusal.message}`)
-  for (let p = 0; p < records.length; ) {
+  for (let p = 0; p < records.length;) {
     if (p + batch.BATCH_HEADER_BYTES <= records.length && batch.leaderEpoch(records, p) > leaderEpoch) return
     const producer = checkFetchedBatch(records, p, log, log.segments.length === 0)
     const baseOffset = batch.baseOffset(records, p)

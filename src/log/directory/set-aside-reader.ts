@@ -106,7 +106,7 @@ async function* intactBatches(disk: Disk, paths: readonly string[]): AsyncGenera
   for (const path of paths) {
     const file = await disk.open(path, 'read')
     try {
-      for (let from: number | undefined = 0; from !== undefined && from < file.size; ) {
+      for (let from: number | undefined = 0; from !== undefined && from < file.size;) {
         const start: number = from
         const part: Buffer[] = []
         const take = (b: Buffer, p: number, position: number): boolean => {

@@ -135,7 +135,7 @@ export async function setAsideDatabase(disk: Disk, directory: string, name: 'ind
 export async function copyFile(disk: Disk, file: DiskFile, { position, to }: { position: number; to: string }): Promise<void> {
   const copy = await disk.open(to, 'create')
   try {
-    for (let at = position; at < file.size; ) {
+    for (let at = position; at < file.size;) {
       const bytes = await file.read(at, COPY_BYTES)
       if (bytes.length === 0) break
       await writeFile(copy, bytes)

@@ -78,7 +78,7 @@ async function maxTimestampWithin(segment: Segment, range: OffsetRange): Promise
 async function firstInSegment(segment: Segment, timestamp: number, range: OffsetRange): Promise<TimestampedOffset | undefined> {
   let { position: hint } = await segment.floorOfTimestamp(timestamp)
   if (segment.baseOffset < range.startOffset) hint = Math.max(hint, (await segment.floor(range.startOffset)).position)
-  for (let done = false; !done; ) {
+  for (let done = false; !done;) {
     done = true
     let candidate: { position: number; size: number } | undefined
     await walkInOrder(segment, hint, (b, p, position) => {

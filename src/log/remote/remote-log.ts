@@ -232,7 +232,7 @@ export class RemoteLog {
     const add = (aborted: readonly AbortedTransaction[], endOffset: number) => {
       for (const each of aborted) if (each.lastOffset < endOffset && overlaps(each, range)) found.set(each.lastOffset, each)
     }
-    for (let offset = range.startOffset, stableOffset = -1; stableOffset < range.endOffset; ) {
+    for (let offset = range.startOffset, stableOffset = -1; stableOffset < range.endOffset;) {
       const segment = offset < this.log.localStartOffset ? this.segmentAt(offset) : holderOf(this.segments, offset)
       if (segment === undefined) {
         add(await this.log.locallyAborted(range), Number.POSITIVE_INFINITY)

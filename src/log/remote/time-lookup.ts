@@ -58,7 +58,7 @@ function* partsOf(remote: RemoteLog, range: OffsetRange): Generator<{ segment: R
 }
 
 async function* batchesIn(remote: RemoteLog, { startOffset, endOffset }: OffsetRange): AsyncGenerator<Buffer> {
-  for (let offset = startOffset; offset < endOffset; ) {
+  for (let offset = startOffset; offset < endOffset;) {
     const block = await remote.visit(offset)
     const { bytes } = block
     for (let p = 0; p < bytes.length && batch.baseOffset(bytes, p) < endOffset; p += batch.batchSize(bytes, p)) {

@@ -38,7 +38,7 @@ function meanOf(values: readonly number[]): number {
 }
 
 export function forgetOld(series: WaitSeries, now: number): void {
-  for (let at = 0; at < series.length; ) {
+  for (let at = 0; at < series.length;) {
     const { endedMs, waitMs } = series[at]!
     if (now - endedMs <= (series.length > SERIES.leastWaits ? SERIES.windowMs : HEALED_MS)) return
     if (waitMs >= OUTAGE_MS && now - endedMs <= OUTAGES.keptMs) at++

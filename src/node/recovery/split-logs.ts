@@ -178,14 +178,14 @@ async function offer(member: Member, { replica, commonEpoch, isDamaged }: Tail, 
   }
   // As in replication: the logs are equal up to the end of the last epoch that both have.
   let startOffset = log.logEndOffset
-  for (let epoch = epochUpTo(log, commonEpoch), isCommon = false; !isCommon; ) {
+  for (let epoch = epochUpTo(log, commonEpoch), isCommon = false; !isCommon;) {
     const answer = await ask({ epoch })
     if (answer === undefined) return undefined
     startOffset = Math.max(log.localStartOffset, Math.min(startOffset, answer.epochEndOffset, endOfEpoch(log, answer.epoch)))
     isCommon = answer.epoch >= epoch
     epoch = epochUpTo(log, answer.epoch)
   }
-  for (let offset = startOffset; ; ) {
+  for (let offset = startOffset; ;) {
     const slice = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: OFFER_BYTES, minOneBatch: true, withEmpty: true })
     const answer = await ask({ epoch: MAX_EPOCH, offset, records: Buffer.concat(slice.chunks) })
     if (answer === undefined) return undefined

@@ -23,7 +23,7 @@ const POLL_MS = 1000
  */
 export async function orphansOf({ topicId, partition, log }: LocalReplica, endOffset: number): Promise<Orphan[]> {
   const results = new Map<number, boolean>()
-  for (let offset = Math.max(endOffset, log.localStartOffset); offset < log.logEndOffset; ) {
+  for (let offset = Math.max(endOffset, log.localStartOffset); offset < log.logEndOffset;) {
     const slice = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, minOneBatch: true, withEmpty: true })
     if (slice.sizeBytes === 0) break
     const batches = Buffer.concat(slice.chunks)

@@ -92,7 +92,7 @@ export async function isRunning(running: Running): Promise<boolean> {
  */
 export async function shutDown(running: Running): Promise<number | undefined> {
   const answer = await exchange<{ readonly exitCode: number }>(running, { action: SHUT_DOWN })
-  for (const until = Date.now() + REAP_MS; isAlive(running.pid) && Date.now() < until; ) await new Promise(done => setTimeout(done, 5))
+  for (const until = Date.now() + REAP_MS; isAlive(running.pid) && Date.now() < until;) await new Promise(done => setTimeout(done, 5))
   return answer?.exitCode
 }
 

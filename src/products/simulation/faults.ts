@@ -7,16 +7,7 @@ import { wordsIn } from '../testing/faults/table.ts'
 export const FAULT_TYPES: readonly FaultType[] = wordsIn('simulation')
 // Spelled out, so that the published types do not hold the whole table.
 export type FaultType =
-  | 'kill'
-  | 'stop'
-  | 'pause'
-  | 'cut'
-  | 'slowLink'
-  | 'slowDisk'
-  | 'clockJump'
-  | 'lostRequest'
-  | 'lostAnswer'
-  | 'rebalance'
+  'kill' | 'stop' | 'pause' | 'cut' | 'slowLink' | 'slowDisk' | 'clockJump' | 'lostRequest' | 'lostAnswer' | 'rebalance'
 
 /** A fault of one host. */
 export interface Fault {

@@ -6,9 +6,9 @@
  */
 export async function shrink<T>(items: readonly T[], fails: (some: readonly T[]) => Promise<boolean>): Promise<readonly T[]> {
   let kept = items
-  for (let size = kept.length; size > 0; ) {
+  for (let size = kept.length; size > 0;) {
     const before = kept.length
-    for (let at = 0; at < kept.length; ) {
+    for (let at = 0; at < kept.length;) {
       const fewer = [...kept.slice(0, at), ...kept.slice(at + size)]
       if (await fails(fewer)) kept = fewer
       else at += size

@@ -47,7 +47,7 @@ function skipHeader(input: Bits): void {
 
 function countMember(input: Bits, kept: KeptCodes, maxBytes: number): number {
   let total = 0
-  for (let isLast = false; !isLast && total <= maxBytes; ) {
+  for (let isLast = false; !isLast && total <= maxBytes;) {
     isLast = input.take(1) === 1
     const type = input.take(2)
     if (type === STORED) {
@@ -116,7 +116,7 @@ function readCodes(input: Bits, kept: KeptCodes): Codes {
   const namedCount = 4 + input.take(4)
   for (let i = 0; i < LENGTH_ORDER.length; i++) lengths[LENGTH_ORDER[i]!] = i < namedCount ? input.take(3) : 0
   const lengthCode = distances.assign(lengths.subarray(0, LENGTH_ORDER.length))
-  for (let i = 0; i < count; ) {
+  for (let i = 0; i < count;) {
     const symbol = lengthCode.read(input)
     const repeats = symbol < 16 ? 1 : symbol === 16 ? 3 + input.take(2) : symbol === 17 ? 3 + input.take(3) : 11 + input.take(7)
     const length = symbol < 16 ? symbol : symbol === 16 ? lengths[i - 1] : 0

@@ -70,11 +70,11 @@ export function unpackBlock(block: Buffer, out: Buffer, at: number, end: number)
 export function unpackedBytes(block: Buffer): number {
   const n = block.length
   let total = 0
-  for (let p = 0; p < n; ) {
+  for (let p = 0; p < n;) {
     const token = block[p++]!
     let literals = token >>> 4
     if (literals === LONG) {
-      for (let more = 255; more === 255 && p < n; ) {
+      for (let more = 255; more === 255 && p < n;) {
         more = block[p++]!
         literals += more
       }
@@ -88,7 +88,7 @@ export function unpackedBytes(block: Buffer): number {
     p += 2
     let length = token & 15
     if (length === LONG) {
-      for (let more = 255; more === 255 && p < n; ) {
+      for (let more = 255; more === 255 && p < n;) {
         more = block[p++]!
         length += more
       }
@@ -106,7 +106,7 @@ function repeat(out: Buffer, o: number, distance: number, length: number): void 
     out.fill(out[o - 1]!, o, o + length)
   } else {
     // Bytes just copied can be copied again, so each step copies a whole number of periods.
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const part = Math.min(length - done, distance + done)
       out.copyWithin(o + done, o - distance, o - distance + part)
       done += part

@@ -103,7 +103,7 @@ function isXerial(bytes: Uint8Array): boolean {
 
 function xerialBlocks(bytes: Uint8Array): Uint8Array[] {
   const blocks: Uint8Array[] = []
-  for (let p = XERIAL_HEADER_BYTES; p < bytes.length; ) {
+  for (let p = XERIAL_HEADER_BYTES; p < bytes.length;) {
     const left = bytes.length - p - 4
     const size = left < 0 ? -1 : (bytes[p]! << 24) | (bytes[p + 1]! << 16) | (bytes[p + 2]! << 8) | bytes[p + 3]!
     if (size < 0 || size > left) throw new ProtocolError(`snappy: a block of ${size} bytes, ${left} left`)

@@ -62,7 +62,7 @@ interface Frame {
 /** Returns the data frames in `b`, which must consist of whole frames. */
 function findFrames(b: Buffer, maxWindowBytes: number): Frame[] {
   const frames: Frame[] = []
-  for (let p = 0; p < b.length; ) {
+  for (let p = 0; p < b.length;) {
     const magic = readUint(b, p, 4)
     if (magic === FRAME_MAGIC) {
       const frame = walkFrame(b, p, maxWindowBytes)
@@ -94,7 +94,7 @@ function walkFrame(b: Buffer, start: number, maxWindowBytes: number): Frame {
 
   const blockBytes = Math.min(windowBytes, MAX_BLOCK_BYTES)
   let maxOutputBytes = 0
-  for (let last = false; !last; ) {
+  for (let last = false; !last;) {
     const header = readUint(b, p, 3)
     p += 3
     last = (header & 1) === 1

@@ -30,9 +30,7 @@ export function beginLogin(credentials: ClientCredentials, nonce: string): { rea
 
 /** `done`: the broker accepted the login. `refused`: the client does not trust the broker's message. */
 export type ClientStep =
-  | { readonly type: 'send'; readonly message: Buffer }
-  | { readonly type: 'done' }
-  | { readonly type: 'refused'; readonly reason: string }
+  { readonly type: 'send'; readonly message: Buffer } | { readonly type: 'done' } | { readonly type: 'refused'; readonly reason: string }
 
 /** @param message  the broker's message, which reported no error */
 export function continueLogin({ credentials, scram }: ClientLogin, message: Uint8Array): ClientStep {

@@ -23,7 +23,7 @@ async function archived(lab: RestoreLab, cut: Parameters<RestoreLab['manifest']>
   async function flip(topic: string, ...indexes: number[]): Promise<void> {
     const bytes = Buffer.from(await store.get(objectOf(topic)))
     const ends: number[] = []
-    for (let p = 0; p < bytes.length; ) ends.push((p += batch.batchSize(bytes, p)))
+    for (let p = 0; p < bytes.length;) ends.push((p += batch.batchSize(bytes, p)))
     for (const index of indexes) bytes[ends.at(index)! - 1]! ^= 1
     await store.put(objectOf(topic), bytes)
   }

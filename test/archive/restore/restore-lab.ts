@@ -78,7 +78,7 @@ export class RestoreLab {
     const { log } = this.cluster.node(topic.partitions[partition]!.leader).broker.replicas.leaderOf(topic, partition) as LocalReplica
     const { logStartOffset, logEndOffset: endOffset } = log
     const batches: Buffer[] = []
-    for (let offset = logStartOffset; offset < endOffset; ) {
+    for (let offset = logStartOffset; offset < endOffset;) {
       const { chunks, nextOffset } = await log.read({ offset, endOffset, maxBytes: 1 << 20, minOneBatch: true, withEmpty: true })
       const bytes = Buffer.concat(chunks)
       for (let p = 0; p < bytes.length; p += batch.batchSize(bytes, p)) batches.push(bytes.subarray(p, p + batch.batchSize(bytes, p)))

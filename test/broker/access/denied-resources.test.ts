@@ -207,7 +207,7 @@ async function deny(client: RawClient) {
 async function deniedState({ image, replicas, shares }: Broker, { ids }: Setup, { stateTopic = '__' }: Row) {
   let written = ''
   for (const { log } of replicas.all().filter(({ topic }) => topic.startsWith(stateTopic))) {
-    for (let offset = 0; offset < log.writtenOffset; ) {
+    for (let offset = 0; offset < log.writtenOffset;) {
       const slice = await log.read({ offset, endOffset: log.writtenOffset, maxBytes: 1 << 20, minOneBatch: true })
       written += Buffer.concat(slice.chunks).toString('latin1')
       offset = slice.nextOffset

@@ -34,7 +34,7 @@ test('a group counts while it has a member, and for the bound after that', () =>
     await lab.commit('g', 'orders', 4)
     const consumer = lab.cluster.kafka.consumer({ groupId: 'g', autoCommit: false })
     consumer.subscribe(['orders'])
-    for (const until = lab.cluster.world.now + BOUND_MS + 5000; lab.cluster.world.now < until; ) await consumer.poll({ maxWaitMs: 5000 })
+    for (const until = lab.cluster.world.now + BOUND_MS + 5000; lab.cluster.world.now < until;) await consumer.poll({ maxWaitMs: 5000 })
     await consumer.close()
     await lab.pass(BOUND_MS - 5000)
     expect(lab.startOf('orders')).toBe(4)

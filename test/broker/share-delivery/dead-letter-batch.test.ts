@@ -64,7 +64,7 @@ test('dead letters that do not fit into one batch come in several', () => {
   const values = ['a', 'b', 'c', 'd'].map(letter => letter.repeat(300))
   const log = { chunks: [stored(0, values)], nextOffset: 4 }
   const batches: [string[], number][] = []
-  for (let firstOffset = 0; firstOffset < 4; ) {
+  for (let firstOffset = 0; firstOffset < 4;) {
     const packed = packDeadLetters(log, { ...failed, firstOffset }, { ...options, maxBytes: 1400 })
     expect(packed.batch!.length).toBeLessThanOrEqual(1400)
     batches.push([texts(packed.batch).map(text => text.slice(0, 3)), packed.lastOffset])

@@ -38,7 +38,7 @@ test.each(rows)(
 
         const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1, committedMetadata: null }] }]
         const errors = new Set<string>()
-        for (const until = world.now + pauseMs - 2700 + 300; world.now < until; )
+        for (const until = world.now + pauseMs - 2700 + 300; world.now < until;)
           errors.add(errorName((await paused.ask(TxnOffsetCommit, 2, { ...producer, topics })).topics[0]!.partitions[0]!.errorCode!))
         expect(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE']).toEqual(expect.arrayContaining([...errors]))
       },

@@ -179,7 +179,7 @@ test('a record that no member worked on is not dropped, however many runs end be
     async ({ add, cluster, sleep }) => {
       await add(...numbers(12))
       const seen: string[] = []
-      for (let before = -1; seen.length > before; ) {
+      for (let before = -1; seen.length > before;) {
         before = seen.length
         const consumer = cluster.kafka.shareConsumer({ groupId: 'workers' })
         consumer.subscribe(['jobs'])

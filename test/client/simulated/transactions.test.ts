@@ -232,7 +232,7 @@ test('offsets are committed with the records that came from them', () =>
       const consumer = kafka.consumer({ groupId: 'g', autoCommit: false, autoOffsetReset: 'earliest' })
       const producer = kafka.producer({ transactionalId: 'copier' })
       consumer.subscribe(['in'])
-      for (let transactions = 0; transactions <= restarts + 1; ) {
+      for (let transactions = 0; transactions <= restarts + 1;) {
         const records = await consumer.poll({ maxWaitMs: 100, maxRecords: 3 })
         if (records.length === 0) continue
         const copied = producer.transaction(async tx => {

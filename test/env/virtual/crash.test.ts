@@ -23,7 +23,7 @@ async function readAll(env: Env, path: string): Promise<Buffer> {
 async function appendForEver(env: Env, path: string, progress: { written: number; flushed: number }, random: SeededRandom): Promise<void> {
   const file = await env.disk.open(path, 'create')
   await env.disk.syncDirectory('/data')
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const piece = pattern(position, 1 + random.integer(6000))
     await write(file, piece, position)
     position += piece.length

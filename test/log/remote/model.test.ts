@@ -109,7 +109,7 @@ class History {
     const start = await lab.log.tiers.localStart(-1)
     if (start === undefined) return
     const chunks: Buffer[] = []
-    for (let offset = start.localStartOffset; offset < lab.log.logEndOffset; ) {
+    for (let offset = start.localStartOffset; offset < lab.log.logEndOffset;) {
       const slice = await lab.log.read({ offset, endOffset: lab.log.logEndOffset, maxBytes: 1 << 20, minOneBatch: true })
       chunks.push(...slice.chunks.map(chunk => Buffer.from(chunk)))
       offset = slice.nextOffset

@@ -229,7 +229,7 @@ describe('a follower', () => {
       for (let i = 0; i < 60; i++)
         leader.append([`value ${i}`, 'x'.repeat(i * 5)], { leaderEpoch: i >> 4, producerId: 1, producerEpoch: 0, baseSequence: 2 * i })
       await leader.acked()
-      for (let offset = 0; offset < 120; ) {
+      for (let offset = 0; offset < 120;) {
         const slice = await leader.log.read({ offset, maxBytes: 3000, ...EVERYTHING })
         chunks.push(Buffer.concat(slice.chunks))
         offset = slice.nextOffset

@@ -15,7 +15,7 @@ export async function readCommitted(
   o: { from: number; endOffset: number; maxBytes: number },
 ): Promise<CommittedRecord[]> {
   const records: CommittedRecord[] = []
-  for (let offset = o.from; ; ) {
+  for (let offset = o.from; ;) {
     const { chunks, nextOffset } = await log.read({ offset, endOffset: o.endOffset, maxBytes: o.maxBytes, minOneBatch: true })
     if (nextOffset === offset) return records
     const waiting = [...(await log.abortedWithin({ startOffset: offset, endOffset: nextOffset }))]

@@ -44,7 +44,7 @@ test('an aborted transaction leaves the index together with its marker', async (
     end(true)
     await fill()
     expect(await log.abortedWithin(all)).toEqual([{ producerId: 7, firstOffset: 1, lastOffset: 2, lastStableOffset: 3 }])
-    for (let left = [2, 4]; left.includes(2); ) {
+    for (let left = [2, 4]; left.includes(2);) {
       expect(await clean()).toMatchObject({ outcome: 'done' })
       await fill()
       left = await markers()

@@ -30,7 +30,7 @@ describe('frames', () => {
     const bodies = Array.from({ length: 40 }, () => Buffer.alloc(random(4) === 0 ? random(200_000) : random(300), random(256)))
     const whole = Buffer.concat(bodies.map(frameOf))
     const chunks: Buffer[] = []
-    for (let p = 0; p < whole.length; ) {
+    for (let p = 0; p < whole.length;) {
       const size = 1 + random(random(2) === 0 ? 70_000 : 50)
       chunks.push(whole.subarray(p, p + size))
       p += size
@@ -62,7 +62,7 @@ describe('frames', () => {
     const reader = new FrameReader(1 << 20, undefined, () => true)
     const frames: Buffer[] = []
     const spaces: Buffer[] = []
-    for (let p = 0; p < whole.length; ) {
+    for (let p = 0; p < whole.length;) {
       const { space } = reader
       if (space !== undefined) spaces.push(space)
       const chunk = (space ?? Buffer.alloc(8192)).subarray(0, 20_000)
@@ -85,7 +85,7 @@ describe('frames', () => {
       let isWaiting = false
       const reader = new FrameReader(1 << 20, pool, () => !(isWaiting = random(10) < 4))
       const whichAreWhole: boolean[] = []
-      for (let p = 0; p < whole.length; ) {
+      for (let p = 0; p < whole.length;) {
         const space = reader.space ?? Buffer.alloc(random(2) === 0 ? 6 : 20_000)
         expect(space.length, `seed ${seed}`).toBeGreaterThan(0)
         // The socket has its space already when these come.

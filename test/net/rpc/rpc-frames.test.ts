@@ -22,7 +22,7 @@ test('frames are delivered whole and in order, wherever the stream is cut, and t
     const pool = new BufferPool({ smallestBytes: 2048, maxIdleBytes: 1 << 20, poisons: true })
     const reader = new RpcFrameReader(100_000, seed % 2 === 0 ? pool : undefined)
     const out: RpcFrame[] = []
-    for (let at = 0; at < stream.length; ) {
+    for (let at = 0; at < stream.length;) {
       const length = 1 + next([3, 40, 3000, 100_000][seed % 4]!)
       const chunk = Buffer.from(stream.subarray(at, at + length))
       reader.push(chunk, frame => out.push(frame) > 0)

@@ -46,7 +46,7 @@ function withScene({ leads, minIsr = 2 }: Options, body: (scene: Scene) => Promi
       const { offset } = await write()
       const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
       consumer.assign([{ topic: 'orders', partition: 0, position: 'earliest' }])
-      for (let count = 0; count <= offset; ) count += (await consumer.poll({ maxWaitMs: 1000 })).length
+      for (let count = 0; count <= offset;) count += (await consumer.poll({ maxWaitMs: 1000 })).length
       const tookMs = world.now - beganMs
       await consumer.close()
       return tookMs

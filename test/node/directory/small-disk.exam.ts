@@ -70,7 +70,7 @@ async function eventually(what: string, holds: () => Promise<boolean>): Promise<
 function fillDisk(): void {
   const file = openSync(junk, 'w')
   const chunk = Buffer.alloc(MIB, 1)
-  for (let size = chunk.length; size >= 4096; ) {
+  for (let size = chunk.length; size >= 4096;) {
     try {
       writeSync(file, chunk, 0, size)
     } catch {

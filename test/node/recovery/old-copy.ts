@@ -123,7 +123,7 @@ export class Shop {
       const wanted = new Set(this.acknowledged.map(each => each.join(' ')))
       const consumer = kafka.consumer({})
       consumer.assign(places)
-      for (const endMs = world.now + READ_MS; wanted.size > 0 && world.now < endMs; )
+      for (const endMs = world.now + READ_MS; wanted.size > 0 && world.now < endMs;)
         for (const { topic, partition, offset, value } of await consumer.poll({ maxWaitMs: 500 }))
           wanted.delete(`${topic}-${partition}@${offset} ${value}`)
       await consumer.close()
@@ -140,7 +140,7 @@ export class Shop {
     const logs = new Map<string, string>()
     for (const { topic, partition, log } of this.#brokers.flatMap(id => cluster.node(id).broker.replicas.all())) {
       const chunks: Buffer[] = []
-      for (let offset = 0; offset < log.writtenOffset; ) {
+      for (let offset = 0; offset < log.writtenOffset;) {
         const slice = await log.read({ offset, endOffset: log.writtenOffset, maxBytes: 1 << 20, minOneBatch: true })
         chunks.push(Buffer.concat(slice.chunks))
         offset = slice.nextOffset

@@ -21,7 +21,7 @@ test("a client's history over the death of a leader has no anomaly, and the same
   const member = recorder.consumer(kafka, 'member', { groupId: 'g', autoOffsetReset: 'earliest' })
   member.subscribe(['orders'])
   for (const consumer of [reader, member]) {
-    for (let left = 100; left > 0; ) left -= (await consumer.poll({ maxWaitMs: 1000, maxRecords: 30 })).length
+    for (let left = 100; left > 0;) left -= (await consumer.poll({ maxWaitMs: 1000, maxRecords: 30 })).length
   }
   await member.commit()
   await recorder.lookAtEnd(kafka, [{ topic: 'orders', partition: 0 }])

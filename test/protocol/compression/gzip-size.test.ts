@@ -10,7 +10,7 @@ const STRATEGIES = [constants.Z_DEFAULT_STRATEGY, constants.Z_FIXED, constants.Z
 /** Bytes of very different frequencies, so that some codes are long, and repetitions at all distances. */
 function memberOf(random: Random): Buffer {
   const plain = Buffer.alloc(random.below(2 ** random.below(17)))
-  for (let at = 0; at < plain.length; ) {
+  for (let at = 0; at < plain.length;) {
     if (random.below(8) > 0) plain[at++] = random.below(2 ** random.below(9))
     else at += plain.copy(plain, at, random.below(at + 1), Math.min(at, random.below(at + 1) + random.below(300)))
   }

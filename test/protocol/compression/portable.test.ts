@@ -34,7 +34,7 @@ function libraries(): Record<string, { native: Library; portable: Library; large
 /** Noise, runs and repetitions of earlier parts. */
 function text(random: Random, length: number): Buffer {
   const bytes = Buffer.alloc(length)
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const part = Math.min(length - at, 1 + random.below([8, 80, 800 + (length >>> 6)][random.below(3)]!))
     const kind = random.below(3)
     if (kind === 0) bytes.fill(random.bytes(Math.min(part, 5000)), at, at + part)

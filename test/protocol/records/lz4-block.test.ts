@@ -10,7 +10,7 @@ const MIB = 1024 * 1024
 /** Runs, repeated stretches at short and long distances, and noise, in all lengths. */
 function varied(bytes: number, random: (below: number) => number): Buffer {
   const out = Buffer.alloc(bytes)
-  for (let p = 0; p < bytes; ) {
+  for (let p = 0; p < bytes;) {
     const length = Math.min(bytes - p, 1 + random(random(4) === 0 ? 3000 : 40))
     const kind = random(3)
     if (kind === 0) out.fill(random(256), p, p + length)

@@ -132,7 +132,7 @@ class Peer {
   /** Counts the received frames. */
   #take(chunk: Buffer): void {
     this.#got.answerBytes += chunk.length
-    for (let p = 0; p < chunk.length; ) {
+    for (let p = 0; p < chunk.length;) {
       if (this.#left === 0) {
         if (chunk.length - p < 4) return
         this.#left = chunk.readUInt32BE(p)

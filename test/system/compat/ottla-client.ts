@@ -313,7 +313,7 @@ export const OTTLA_CLIENT_CHECKS: readonly OttlaClientCheck[] = [
       }
       const values: number[] = []
       const poll = async (consumers: readonly Consumer[], done: () => boolean) => {
-        for (const deadline = Date.now() + 20_000; !done(); ) {
+        for (const deadline = Date.now() + 20_000; !done();) {
           ok(
             Date.now() < deadline,
             `${values.length} records came, assigned are ${consumers.map(({ assignment }) => assignment.length).join(', ')}`,

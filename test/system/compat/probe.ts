@@ -126,7 +126,7 @@ function parseFetch(answer: Buffer): FetchAnswer {
 
 function parseBatches(records: Buffer): StoredBatch[] {
   const batches: StoredBatch[] = []
-  for (let p = 0; p + 61 <= records.length; ) {
+  for (let p = 0; p + 61 <= records.length;) {
     const size = 12 + records.readInt32BE(p + 8)
     if (p + size > records.length) break // the answer may end within a batch
     const baseOffset = Number(records.readBigInt64BE(p))

@@ -174,7 +174,7 @@ export class Container {
 
   /** Waits until a command succeeds, as a health check does. @returns its output */
   async until(command: string, timeoutMs = 60_000): Promise<string> {
-    for (const deadline = performance.now() + timeoutMs; ; ) {
+    for (const deadline = performance.now() + timeoutMs; ;) {
       const { code, stdout, stderr } = await this.run(command)
       if (code === 0) return stdout.toString()
       if (performance.now() > deadline) throw new Error(`${command} still fails: ${stderr}; the log: ${this.log}`)

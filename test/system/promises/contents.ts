@@ -83,13 +83,13 @@ async function batchesOf(
   o: { readonly startOffset: number; readonly endOffset: number },
 ): Promise<string[]> {
   const batches: string[] = []
-  for (let offset = o.startOffset; offset < o.endOffset; ) {
+  for (let offset = o.startOffset; offset < o.endOffset;) {
     const { errorCode, records } = await fetchFrom(client, topic, offset, { partition })
     const bytes = Buffer.from(records ?? [])
     // If compaction removed the records at the end of the log, there is no batch.
     if (errorCode !== 0 || bytes.length === 0)
       throw new Error(`${topic}-${partition} at ${offset} of ${o.endOffset}: error ${errorCode}, ${bytes.length} bytes`)
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const size = BEFORE_LENGTH_BYTES + bytes.readInt32BE(at + BATCH_LENGTH_AT)
       batches.push(bytes.toString('base64', at, at + size))
       offset = Number(bytes.readBigInt64BE(at)) + bytes.readInt32BE(at + 23) + 1

@@ -72,7 +72,7 @@ async function produce(state: State, minutes: number): Promise<number> {
   const hasRefused = () => cluster.ids.some(id => cluster.log(id).includes('all records that are left are unread'))
   const total = (minutes * BYTES_A_MINUTE) / RECORD_BYTES
   const keepAhead = async () => {
-    for (const beganMs = performance.now(); state.sentCount < total; ) {
+    for (const beganMs = performance.now(); state.sentCount < total;) {
       await cluster.until('the groups commit', () => lag() < MOST_UNREAD, TIMEOUT_MS)
       await burst()
       await sleepUntil(beganMs + (state.sentCount / total) * minutes * 60_000)
@@ -109,7 +109,7 @@ async function consume(state: State, groupId: 'fast' | 'slow', restMs: number): 
   const consumer = state.kafka.consumer({ groupId, autoCommit: false, autoOffsetReset: 'none' })
   consumer.subscribe([TOPIC])
   const next = PARTITIONS.map(() => 0)
-  for (let restsAtMs = 0; state.phase !== 'over'; ) {
+  for (let restsAtMs = 0; state.phase !== 'over';) {
     // After a rebalance records may come again.
     for (const { partition, offset, value } of await consumer.poll({ maxWaitMs: 200 })) {
       assert(offset <= next[partition]!, `group ${groupId} skipped offset ${next[partition]} of partition ${partition}`)
@@ -171,7 +171,7 @@ async function hashReplica(broker: Connection, { partition, endOffset }: { parti
   const { logStartOffset, highWatermark } = await fetch(endOffset)
   assert.equal(highWatermark, endOffset)
   const hash = createHash('sha1')
-  for (let offset = logStartOffset; offset < endOffset; ) {
+  for (let offset = logStartOffset; offset < endOffset;) {
     const { errorCode, records } = await fetch(offset)
     assert(records?.length, `no records at offset ${offset} of partition ${partition}; error code ${errorCode}`)
     hash.update(records)

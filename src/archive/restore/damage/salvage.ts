@@ -97,7 +97,7 @@ function addBatch(stretches: Stretch[], b: Buffer, { position, isNew }: { readon
 async function walkByLengths(bytes: ExtentBytes): Promise<Found | undefined> {
   const [stretches, damagedSizes, summary]: [Stretch[], Map<number, number>, BatchSummary] = [[], new Map(), new BatchSummary()]
   let isNew = true
-  for (let position = bytes.extent.position; position < bytes.end; ) {
+  for (let position = bytes.extent.position; position < bytes.end;) {
     const size = await bytes.sizeAt(position)
     if (size === undefined) return undefined
     const b = await bytes.read(position, size)
@@ -116,7 +116,7 @@ async function searchRuns(store: ObjectStore, bytes: ExtentBytes, options: Salva
   const description = extent.kind === 'segment' ? await unlessLost(readDescription(store, extent)) : undefined
   const boundaries = new Set([extent.position, bytes.end, ...(description?.index.map(({ position }) => position) ?? [])])
   const [stretches, damagedSizes]: [Stretch[], Map<number, number>] = [[], new Map()]
-  for (let position = extent.position; position < bytes.end; ) {
+  for (let position = extent.position; position < bytes.end;) {
     const run = await readRun(bytes, position, { ...options, boundaries })
     if (run.touchesBoundary) {
       const confirmed = options.isAuthenticated ? run.stretches : confirmedStretches(run, extent)
@@ -224,7 +224,7 @@ class ExtentBytes {
 
   /** Returns the next position at which a batch could begin, or the end. */
   async nextMagicAfter(position: number): Promise<number> {
-    for (let from = position + 1; from + BATCH_HEADER_BYTES <= this.end; ) {
+    for (let from = position + 1; from + BATCH_HEADER_BYTES <= this.end;) {
       const bytes = await this.#from(from, BATCH_HEADER_BYTES)
       const at = bytes.indexOf(BATCH_MAGIC, MAGIC_AT)
       if (at !== -1) return from + at - MAGIC_AT

@@ -27,15 +27,7 @@ import { describeAssigned } from './assigned-groups.ts'
  * Assigning and Reconciling exist only in groups of the newer protocol (KIP-848).
  */
 export type GroupState =
-  | 'Empty'
-  | 'PreparingRebalance'
-  | 'CompletingRebalance'
-  | 'Stable'
-  | 'Dead'
-  | 'Assigning'
-  | 'Reconciling'
-  | 'NotReady'
-  | 'Unknown'
+  'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead' | 'Assigning' | 'Reconciling' | 'NotReady' | 'Unknown'
 
 /** A group as `listGroups` returns it. */
 export interface GroupListing {

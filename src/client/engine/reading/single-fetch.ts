@@ -52,7 +52,7 @@ export function recordsIn(
   const opened = openFetched({ topic, partition, fetchOffset: offset }, bytes, aborted)
   if (opened === undefined) return { records, nextOffset: offset }
   const one = { maxRecords: 1, maxBatchBytes: MAX_BATCH_BYTES, make: toConsumed }
-  for (let sizeBytes = 0; records.length < maxRecords && sizeBytes < ENOUGH_BYTES && !isExhausted(opened.fetched); ) {
+  for (let sizeBytes = 0; records.length < maxRecords && sizeBytes < ENOUGH_BYTES && !isExhausted(opened.fetched);) {
     takeRecords(opened.fetched, one, records)
     sizeBytes += sizeOfRecords(records.slice(-1))
   }

@@ -63,7 +63,7 @@ export class ShareMembership {
 
   async #live(): Promise<void> {
     const { options, env } = this.#cluster
-    for (let failures = 0; !this.#isOver; ) {
+    for (let failures = 0; !this.#isOver;) {
       let waitMs: number
       try {
         waitMs = await this.#beat()

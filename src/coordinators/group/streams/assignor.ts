@@ -105,7 +105,7 @@ function assignStandby(
 
 /** Moves standby tasks from members with many tasks to others. Each move brings two members closer together, so this ends. */
 function evenOut(ranking: Ranking, members: readonly AssignorMember[]): void {
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     hasMoved = false
     const inOrder = leastFirst(members)
     const richest = inOrder.filter(member => countOf(member) > countOf(inOrder[0]!) + 1).reverse()

@@ -198,7 +198,7 @@ async function* partsOf(body: ObjectBody): AsyncGenerator<{ readonly bytes: Uint
   const part = Buffer.allocUnsafeSlow(PART_BYTES)
   let filled = 0
   for await (const chunk of chunksOf(body)) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (filled === PART_BYTES) {
         yield { bytes: part, isLast: false }
         filled = 0

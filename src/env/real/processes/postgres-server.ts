@@ -107,7 +107,7 @@ export async function startServer(
 export async function removeServer({ folder, pid }: ServerTraces): Promise<void> {
   const tree = { leaders: pid === undefined ? [] : [pid], mark: folder, known: new Set<string>() }
   if (pid !== undefined) signal(-pid, 'SIGQUIT')
-  for (const untilMs = performance.now() + STOP_MS; membersOf(tree).length > 0 && performance.now() < untilMs; ) await sleep(20)
+  for (const untilMs = performance.now() + STOP_MS; membersOf(tree).length > 0 && performance.now() < untilMs;) await sleep(20)
   killTree(tree)
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
 }

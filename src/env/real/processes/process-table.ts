@@ -42,7 +42,7 @@ export function freeze(tree: ProcessTree): number[] {
   // The search takes milliseconds, and the moment of a fault matters.
   for (const leader of tree.leaders) signal(-leader, 'SIGSTOP')
   const stopped = new Set<number>()
-  for (let count = -1; count < stopped.size; ) {
+  for (let count = -1; count < stopped.size;) {
     count = stopped.size
     for (const { pid } of membersOf(tree)) if (signal(pid, 'SIGSTOP')) stopped.add(pid)
   }

@@ -35,8 +35,7 @@ interface Write {
 }
 
 type Operation =
-  | { readonly type: 'write'; readonly write: Write }
-  | { readonly type: 'truncate'; readonly size: number; readonly done: Done }
+  { readonly type: 'write'; readonly write: Write } | { readonly type: 'truncate'; readonly size: number; readonly done: Done }
 
 export interface FileWorld {
   readonly clock: Clock

@@ -79,7 +79,7 @@ const fileName = (number: number, ending: string): string => `${String(number).p
 function readLog(bytes: Buffer): { records: Buffer[]; wholeBytes: number; damagedAt: number | undefined } {
   const records: Buffer[] = []
   let parts: Buffer[] = []
-  for (let at = 0; at + RECORD_HEADER_BYTES <= bytes.length; ) {
+  for (let at = 0; at + RECORD_HEADER_BYTES <= bytes.length;) {
     const leftInBlock = LOG_BLOCK_BYTES - (at % LOG_BLOCK_BYTES)
     if (leftInBlock < RECORD_HEADER_BYTES) {
       at += leftInBlock
@@ -106,7 +106,7 @@ function isRecord(bytes: Buffer, at: number): boolean {
 /** A crash leaves a file that ends within its last record, or sectors that were never written and read as zeros. */
 function isUnfinished(bytes: Buffer, at: number): boolean {
   const end = recordEnd(bytes, at)
-  for (let from = at; from < Math.min(end, bytes.length); ) {
+  for (let from = at; from < Math.min(end, bytes.length);) {
     const to = from + SECTOR_BYTES - (from % SECTOR_BYTES)
     if (bytes.subarray(from, to).every(byte => byte === 0)) return true
     from = to
@@ -124,7 +124,7 @@ const masked = (crc: number): number => (((crc >>> 15) | (crc << 17)) + 0xa282ea
 function manifestOf(edits: readonly Buffer[]): Manifest {
   const manifest: Manifest = { logNumber: 0, tables: new Map() }
   for (const edit of edits) {
-    for (const fields = new Fields(edit); !fields.isAtEnd; ) {
+    for (const fields = new Fields(edit); !fields.isAtEnd;) {
       const tag = fields.number()
       if (tag === EDIT.comparator) {
         fields.bytes()
@@ -176,7 +176,7 @@ function blocksIn(bytes: Buffer, { at, sizeBytes }: Block): Block[] {
   if (bytes[end] !== 0) return []
   const restartCount = bytes.readUInt32LE(end - 4)
   const blocks: Block[] = []
-  for (const fields = new Fields(bytes.subarray(at, end - 4 * (restartCount + 1))); !fields.isAtEnd; ) {
+  for (const fields = new Fields(bytes.subarray(at, end - 4 * (restartCount + 1))); !fields.isAtEnd;) {
     const [, ownKeyBytes, valueBytes] = [fields.number(), fields.number(), fields.number()]
     fields.bytes(ownKeyBytes)
     blocks.push(new Fields(fields.bytes(valueBytes)).block())

@@ -80,7 +80,7 @@ function decodeCopy(bytes: Buffer): Copy | undefined {
   const entries: Entries = new Map()
   let [number, settled] = [-1, 0]
   let isIntact = true
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const body = bodyAt(bytes, at)
     at += body === undefined ? 1 : HEAD_BYTES + body.length
     isIntact &&= body !== undefined

@@ -96,7 +96,7 @@ export class Bank {
       await process.sleep(2 * pauseMs() * process.fraction())
     }
     // The last transfer proves that everything works again.
-    for (let isDone = false; !isDone && !isFenced; ) {
+    for (let isDone = false; !isDone && !isFenced;) {
       const outcome = await this.#during(process, () => this.#moveMoney(producer, process, { isPatient: false }))
       isDone = outcome === 'done'
       isFenced = outcome === 'fenced'

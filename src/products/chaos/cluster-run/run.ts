@@ -131,7 +131,7 @@ export class ClusterRun {
   async #waitUntilInSync(node: number): Promise<void> {
     const { clock } = this.#env
     const admin = this.#kafka.admin()
-    for (const untilMs = clock.now() + IN_SYNC_MS; clock.now() < untilMs; ) {
+    for (const untilMs = clock.now() + IN_SYNC_MS; clock.now() < untilMs;) {
       await sleep(clock, POLL_MS)
       const partitions = (await admin.describeTopics(null)).flatMap(topic => topic.partitions)
       if (partitions.every(({ replicas, isr }) => isr.includes(node) || !replicas.includes(node))) return

@@ -46,7 +46,7 @@ export function chaosSchedule(
   const random = new SeededRandom(seed, 'chaos')
   const schedule: ScheduledFault[] = []
   const left = new Set<RunFault>()
-  for (let atMs = FIRST_MS; ; ) {
+  for (let atMs = FIRST_MS; ;) {
     if (left.size === 0) for (const fault of o.faults) left.add(fault)
     const usualMs = Math.round(random.between(...LASTS_MS))
     const fault = random.pick([...left])

@@ -57,7 +57,7 @@ async function observe(testbed: Testbed): Promise<Discovery> {
   const [read, written] = [() => named(/^(Share)?Fetch$/).filter(topic => view.topic(topic)), () => named(/^Produce$/)]
   const inputs = () => read().filter(topic => !written().includes(topic))
   testbed.supervisor.start(0)
-  for (let round = 0; round < ROUNDS && (round > 0 || nowMs() < (settings.stuckMs ?? STUCK_MS)) && !crashLoopOf(testbed); ) {
+  for (let round = 0; round < ROUNDS && (round > 0 || nowMs() < (settings.stuckMs ?? STUCK_MS)) && !crashLoopOf(testbed);) {
     // The program may create it at the same time, or its name may be invalid.
     for (const topic of named(/^Metadata$/).filter(name => !view.topic(name)))
       await createTopic(view, topic).catch(error => error instanceof KafkaError || Promise.reject(error))

@@ -5,16 +5,7 @@ import type { Client } from './events.ts'
 import type { EventIndex } from './life.ts'
 
 export type ClientName =
-  | 'librdkafka'
-  | 'Java'
-  | 'Spring Kafka'
-  | 'Kafka Streams'
-  | 'kafkajs'
-  | 'aiokafka'
-  | 'kafka-python'
-  | 'franz-go'
-  | 'sarama'
-  | 'kafka-go'
+  'librdkafka' | 'Java' | 'Spring Kafka' | 'Kafka Streams' | 'kafkajs' | 'aiokafka' | 'kafka-python' | 'franz-go' | 'sarama' | 'kafka-go'
 
 /** The name in ApiVersions, and the default client id. Wrappers of librdkafka send a name of their own; Confluent's client for Rust is none. */
 const SIGNS: readonly (readonly [ClientName, software: RegExp | undefined, clientId: RegExp | undefined])[] = [

@@ -163,7 +163,7 @@ export function stagesOf(facts: EventIndex, record: HarmedRecord, outputs: reado
   const written = new Set(facts.of('write').map(({ topic }) => topic))
   let ahead = [...written].filter(topic => read.has(topic) && !outputs.includes(topic) && !topic.endsWith('-changelog'))
   const stages: RecordHistory[] = []
-  for (let current: HarmedRecord | undefined = record; current !== undefined; ) {
+  for (let current: HarmedRecord | undefined = record; current !== undefined;) {
     const { id, place }: HarmedRecord = current
     ahead = ahead.filter(topic => topic !== place?.topic)
     stages.push(lifeOf(facts, current, [...outputs, ...ahead]))

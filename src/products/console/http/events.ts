@@ -50,7 +50,7 @@ export async function* watch(
     )
   const pending = reads.map((_, index) => ask(index))
   const sent = reads.map(() => '')
-  for (let sentAtMs = clock.now(); ; ) {
+  for (let sentAtMs = clock.now(); ;) {
     const event = await Promise.race(pending)
     signal.throwIfAborted()
     const { index } = event.data

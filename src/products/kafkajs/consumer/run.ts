@@ -229,7 +229,7 @@ export class Run {
     const working = this.#interrupt(this.assignment)
     const finished = Promise.all(working.map(({ done }) => done))
     const isWorking = () => working.some(work => this.#work.get(work.key) === work)
-    for (const deadline = new Deadline(clock, this.#group.options.maxPollIntervalMs); isWorking() && deadline.leftMs > 1; ) {
+    for (const deadline = new Deadline(clock, this.#group.options.maxPollIntervalMs); isWorking() && deadline.leftMs > 1;) {
       const commits = commitMs <= deadline.leftMs ? [...underWay] : []
       await within(clock, Math.min(commitMs, deadline.leftMs), finished)
       if (isWorking() && commits.some(each => underWay.has(each))) return 'coordinator is silent'

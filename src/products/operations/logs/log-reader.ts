@@ -39,7 +39,7 @@ export class LogReader implements AsyncDisposable {
   }
 
   async *chunks({ topic, partition, startOffset, endOffset, isCommitted }: LogRange): AsyncGenerator<Chunk> {
-    for (let offset = startOffset; offset < endOffset; ) {
+    for (let offset = startOffset; offset < endOffset;) {
       const chunk = await this.#read({ topic, partition, offset, maxBytes: CHUNK_BYTES, isCommitted })
       // Retention may delete records while they are read.
       const nextOffset = chunk?.nextOffset ?? (await this.offsets([{ topic, partition }], 'earliest'))[0]!

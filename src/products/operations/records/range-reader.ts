@@ -69,7 +69,7 @@ export class RangeReader implements AsyncDisposable {
     // Partitions that an earlier call has paused are assigned anew.
     consumer.assign([])
     consumer.assign([...open].map(([partition, { at }]) => ({ topic, partition, position: { offset: at } })))
-    for (let movedAtMs = this.#clock.now(); open.size > 0; ) {
+    for (let movedAtMs = this.#clock.now(); open.size > 0;) {
       signal?.throwIfAborted()
       if (this.#clock.now() - movedAtMs > ANSWER_TIMEOUT_MS)
         throw new OperationError('unreachable', `No records of ${topic} have arrived within ${ANSWER_TIMEOUT_MS / 1000} s.`)

@@ -34,7 +34,7 @@ function* batchesIn(folder: DirectoryNode): Iterator<StoredBatch> {
     const node = folder.entries.get(name)!
     if (node.kind !== 'file') continue
     const stored = node.bytes.read(0, node.bytes.size)
-    for (let at = 0; at + LOG_OVERHEAD <= stored.length; ) {
+    for (let at = 0; at + LOG_OVERHEAD <= stored.length;) {
       const size = batch.batchSize(stored, at)
       if (size <= LOG_OVERHEAD || at + size > stored.length) break
       const bytes = stored.subarray(at, at + size)
@@ -63,7 +63,7 @@ export interface Copy {
 export function firstDifference(one: Copy, other: Copy, endOffset: number): string | undefined {
   const from = Math.max(one.logStartOffset, other.logStartOffset)
   const [left, right] = [within(one, from, endOffset), within(other, from, endOffset)]
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const [a, b] = [left.next().value, right.next().value]
     if (a === undefined && b === undefined) return at >= endOffset ? undefined : `both end at ${at} instead of ${endOffset}`
     if (a === undefined || b === undefined) return `the ${a === undefined ? 'first' : 'second'} ends at ${at} instead of ${endOffset}`

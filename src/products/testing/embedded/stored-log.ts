@@ -45,7 +45,7 @@ async function* batchesOf(disk: Disk, path: string): AsyncGenerator<StoredBatch>
   if (file === undefined) return
   try {
     let bytes: Buffer = Buffer.alloc(0)
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       const wanted = bytes.length < LOG_OVERHEAD ? READ_BYTES : Math.max(READ_BYTES, batch.batchSize(bytes, 0) - bytes.length)
       const more = await file.read(position, wanted)
       position += more.length
@@ -74,7 +74,7 @@ async function* batchesOf(disk: Disk, path: string): AsyncGenerator<StoredBatch>
 export async function firstDifference(one: StoredLog, other: StoredLog, range: { from: number; to: number }): Promise<string | undefined> {
   const [left, right] = [storedBatches(one, range), storedBatches(other, range)]
   try {
-    for (let at = range.from; ; ) {
+    for (let at = range.from; ;) {
       const [a, b] = [(await left.next()).value, (await right.next()).value] as [StoredBatch?, StoredBatch?]
       if (a === undefined && b === undefined) return at >= range.to ? undefined : `both end at offset ${at} instead of ${range.to}`
       if (a === undefined || b === undefined)

@@ -120,7 +120,7 @@ function storeBytes(map: OrderedMap<Buffer>): Buffer {
 
 function storeOf(bytes: Buffer): OrderedMap<Buffer> {
   const map = new OrderedMap<Buffer>()
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const keyEnd = at + 4 + bytes.readUInt32BE(at)
     const valueEnd = keyEnd + 4 + bytes.readUInt32BE(keyEnd)
     map.set(bytes.toString('latin1', at + 4, keyEnd), bytes.subarray(keyEnd + 4, valueEnd))

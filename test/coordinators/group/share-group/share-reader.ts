@@ -86,7 +86,7 @@ export class ShareReader {
     const client = await this.#connect(id)
     const named = partitions.map(partitionIndex => ({ partitionIndex, acknowledgementBatches: [] }))
     const limits = { maxWaitMs: 200, minBytes: 1, maxRecords: 7, batchSize: 7, forgottenTopicsData: [] }
-    for (let shareSessionEpoch = 0; !isOver() && led().join() === partitions.join(); ) {
+    for (let shareSessionEpoch = 0; !isOver() && led().join() === partitions.join();) {
       const topics = shareSessionEpoch === 0 ? [{ topicId, partitions: named }] : []
       const answer = await client.ask(ShareFetch, 2, { ...limits, groupId, memberId, shareSessionEpoch, topics })
       if (answer.errorCode !== NONE) break

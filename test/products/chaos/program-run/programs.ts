@@ -62,7 +62,7 @@ export const storingAtDelivery =
     const [consumer, producer] = [subscribed(process), process.kafka.producer()]
     const stored = new Map<number, { topic: string; partition: number; offset: number }>()
     const earlier = new Map<number, Promise<unknown>>()
-    for (let dueMs = 0; ; ) {
+    for (let dueMs = 0; ;) {
       for (const order of await consumer.poll({ maxWaitMs: 100 })) {
         const { topic, partition, offset } = order
         const done = Promise.all([producer.send(invoiceOf(order)), waitsForEarlier && earlier.get(partition)])
@@ -131,7 +131,7 @@ export const sinkWithAutoCommit =
     const consumer = subscribed(process, { autoCommit: true })
     for (;;) {
       const batch: string[] = []
-      for (const dueMs = process.now() + flushMs; process.now() < dueMs; )
+      for (const dueMs = process.now() + flushMs; process.now() < dueMs;)
         batch.push(...(await consumer.poll({ maxWaitMs: 50 })).map(({ value }) => String(value)))
       process.table.push(...batch)
     }

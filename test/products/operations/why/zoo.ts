@@ -99,7 +99,7 @@ export async function inZoo<T>(play: (zoo: Zoo) => Promise<T>): Promise<T> {
         // A rebalance may have taken the partitions.
         if (offsets.length > 0) await consumer.commit(offsets).catch(() => {})
       }
-      for (let dueAt = clock.now() + commitMs; trouble === undefined; ) {
+      for (let dueAt = clock.now() + commitMs; trouble === undefined;) {
         for (const { partition, offset } of await consumer.poll({ maxWaitMs: 1000 })) {
           await sleep(clock, workMs?.(offset) ?? 0)
           done.set(partition, offset + 1)

@@ -54,7 +54,7 @@ const CALLS: Record<string, (kafka: TestKafka, step: Json) => unknown> = {
     await using client = new Kafka({ bootstrapServers: brokers })
     const consumer = client.consumer({ groupId: group, autoOffsetReset: 'earliest' })
     consumer.subscribe([topic])
-    for (let left = count; left > 0; ) left -= (await consumer.poll({ maxWaitMs: 50 })).length
+    for (let left = count; left > 0;) left -= (await consumer.poll({ maxWaitMs: 50 })).length
     await consumer.commit()
   },
 }

@@ -58,7 +58,7 @@ async function open(bootstrap: string): Promise<Agent> {
       const { id, partitions } = (await consumer.metadata({ topics: [topic], forceUpdate: true })).topics.get(topic)!
       const node = partitions[0]!.leader
       const found = []
-      for (let next = offset; found.length < count; ) {
+      for (let next = offset; found.length < count;) {
         const wanted = { partition: 0, fetchOffset: BigInt(next), currentLeaderEpoch: -1, lastFetchedEpoch: -1, partitionMaxBytes: 8 << 20 }
         const answer = await consumer.fetch({
           node,

@@ -137,7 +137,7 @@ class Scene {
     const { to } = this.#setting
     const consumer = this.#kafka.consumer({ isolationLevel: 'read_committed' })
     consumer.assign(Array.from({ length: PARTITIONS }, (_, partition) => ({ topic: to, partition, position: 'earliest' as const })))
-    for (let found = 0; !this.#isOver || found > 0; ) {
+    for (let found = 0; !this.#isOver || found > 0;) {
       const records = await consumer.poll({ maxWaitMs: 1000 })
       found = records.length
       for (const { key, value, partition, offset } of records) {

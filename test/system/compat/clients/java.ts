@@ -136,7 +136,7 @@ const orNull = (bytes: Buffer) => (bytes.toString() === NULL ? null : bytes.toSt
 
 function split(bytes: Buffer, separator: string): Buffer[] {
   const parts: Buffer[] = []
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const at = bytes.indexOf(separator, from)
     if (at < 0) return [...parts, bytes.subarray(from)]
     parts.push(bytes.subarray(from, at))

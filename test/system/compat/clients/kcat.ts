@@ -48,7 +48,7 @@ class Kcat {
   async produce({ topic, partition = 0, codec, acks, idempotent, records }: ProduceOptions): Promise<void> {
     const common = ['-P', '-t', topic, '-p', String(partition), '-z', codec, '-K', '\t', '-Z', '-X', `acks=${acks}`]
     common.push('-X', `enable.idempotence=${idempotent}`, '-X', 'message.max.bytes=4194304')
-    for (let from = 0; from < records.length; ) {
+    for (let from = 0; from < records.length;) {
       const headers = JSON.stringify(records[from]!.headers)
       let to = from + 1
       while (to < records.length && JSON.stringify(records[to]!.headers) === headers) to++
@@ -77,7 +77,7 @@ const decoded = (bytes: string | null) => (bytes === null ? '' : Buffer.from(byt
 
 function parse(out: Buffer): KcatRecord[] {
   const records: KcatRecord[] = []
-  for (let p = 0; p < out.length; ) {
+  for (let p = 0; p < out.length;) {
     const headEnd = out.indexOf(10, p)
     const [offset, timestamp, keyLength, valueLength] = out.subarray(p, headEnd).toString().split(' ').map(Number) as [
       number,

@@ -149,7 +149,7 @@ export class Workload {
     const isOver = () => this.#phase === 'ended'
     await this.#readsFrom
     return worker.run(isOver, async client => {
-      for (const { options } = worker; !isOver() && worker.options === options; ) {
+      for (const { options } = worker; !isOver() && worker.options === options;) {
         for (const { topic, partition, offset, value: id } of await client.poll()) {
           this.#note({ type: 'read', reader: worker.name, topic, partition, records: [{ offset, id, intact: true }] })
           worker.reach(id)

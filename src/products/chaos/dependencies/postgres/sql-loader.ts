@@ -83,7 +83,7 @@ export class SqlLoader {
   }
 
   async #tryWithRemedies(sql: string, data: string | undefined): Promise<PostgresError | undefined> {
-    for (const seen = new Set<string>(); seen.size < MOST_REMEDIES; ) {
+    for (const seen = new Set<string>(); seen.size < MOST_REMEDIES;) {
       const error = await this.#try(sql, data)
       if (error === undefined || seen.has(error.message) || !(await this.#remedy(error))) return error
       seen.add(error.message)

@@ -115,7 +115,7 @@ export function fieldsOf({ body }: Message): Readonly<Record<string, string | un
 /** Reads a list of values, each with its length, as rows and Bind have them. It ends where the bytes do. */
 export function readValues(bytes: Buffer): (Buffer | null)[] {
   const values: (Buffer | null)[] = []
-  for (let at = 2; at + LENGTH_BYTES <= bytes.length && values.length < bytes.readUInt16BE(0); ) {
+  for (let at = 2; at + LENGTH_BYTES <= bytes.length && values.length < bytes.readUInt16BE(0);) {
     const length = bytes.readInt32BE(at)
     at += LENGTH_BYTES
     values.push(length < 0 ? null : bytes.subarray(at, at + length))

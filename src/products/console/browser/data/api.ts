@@ -13,8 +13,7 @@ export interface CallFailure {
 }
 
 export type Outcome<Answer> =
-  | { readonly answer: Answer; readonly failure?: never }
-  | { readonly answer?: never; readonly failure: CallFailure }
+  { readonly answer: Answer; readonly failure?: never } | { readonly answer?: never; readonly failure: CallFailure }
 
 type Gets = Reads & Streams
 

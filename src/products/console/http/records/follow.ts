@@ -47,7 +47,7 @@ async function* events(follower: Follower): AsyncGenerator<ServerEvent<FollowEve
   const { clock } = context.env
   await using consumer = openConsumer(context.client.kafka, { partitionCount: positions.size, fetchMaxWaitMs: 500 })
   assign(consumer, request.topic, positions)
-  for (let polledAtMs = clock.now(), skipped = 0; ; ) {
+  for (let polledAtMs = clock.now(), skipped = 0; ;) {
     const { records, scanned, omitted } = await collect(follower, consumer)
     const cursor = encodeBookmarks(positions)
     yield { name: 'records', id: cursor, data: { records, scanned, omitted: omitted + skipped, cursor } }

@@ -6,16 +6,7 @@ export type Draft = 4 | 6 | 7 | 2019 | 2020
 /** An object or a boolean. Draft 4 has no booleans but for `additionalProperties` and `additionalItems`. */
 export type SchemaShape = 'schema' | 'schema or boolean' | 'schemas' | 'schema or schemas' | 'schemas by name' | 'schemas or names by name'
 export type PlainShape =
-  | 'anything'
-  | 'boolean'
-  | 'count'
-  | 'list'
-  | 'names'
-  | 'names by name'
-  | 'number'
-  | 'positive number'
-  | 'text'
-  | 'types'
+  'anything' | 'boolean' | 'count' | 'list' | 'names' | 'names by name' | 'number' | 'positive number' | 'text' | 'types'
 
 type Row = readonly [keywords: string, shape: SchemaShape | PlainShape, first?: Draft, last?: Draft]
 

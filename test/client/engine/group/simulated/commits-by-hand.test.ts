@@ -8,7 +8,7 @@ import { fill, withTopic } from '../members.ts'
 const BACK = [{ topic: 't', partition: 0, offset: 1 }]
 
 async function read(consumer: Consumer, count: number): Promise<void> {
-  for (let seen = 0; seen < count; ) seen += (await consumer.poll({ maxWaitMs: 1000 })).length
+  for (let seen = 0; seen < count;) seen += (await consumer.poll({ maxWaitMs: 1000 })).length
 }
 
 test.each<[string, (consumer: Consumer, kafka: Kafka) => Promise<unknown>, number[]]>([

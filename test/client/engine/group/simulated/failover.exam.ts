@@ -21,11 +21,11 @@ test.each([3, 4, 6, 13])('a coordinator that stops responding costs no member it
         onPartitionsLost: partitions => void reported.push(`lost ${partitions.length}`),
       })
       while (reported.length === 0) await consumer.poll({ maxWaitMs: 100 })
-      for (const end = cluster.world.now + 5000 + 375 * seed; cluster.world.now < end; ) await consumer.poll({ maxWaitMs: 100 })
+      for (const end = cluster.world.now + 5000 + 375 * seed; cluster.world.now < end;) await consumer.poll({ maxWaitMs: 100 })
       const coordinatorId = cluster.partition('__consumer_offsets')!.leader
       const others = [1, 2, 3].filter(id => id !== coordinatorId)
       cluster.world.network.partition([hostOf(coordinatorId)], [...others.map(hostOf), 'client'])
-      for (const end = cluster.world.now + 40_000; cluster.world.now < end; ) await consumer.poll({ maxWaitMs: 100 })
+      for (const end = cluster.world.now + 40_000; cluster.world.now < end;) await consumer.poll({ maxWaitMs: 100 })
       expect(reported).toEqual(['+2'])
       cluster.heal()
       await sleep(clientEnv.clock, 5000)
