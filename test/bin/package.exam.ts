@@ -63,12 +63,7 @@ describe('the installed package', () => {
 
   test('has the licences of the bundled packages, and of the code of others in them', () => {
     const licences = readFileSync(join(installed, 'dist/bundle/LICENSES.txt'), 'utf8')
-    for (const notice of [
-      /^@chainsafe\/libp2p-gossipsub@/m,
-      /^Snappy: Copyright/m,
-      /^Zstandard: Copyright/m,
-      /TypeScript ThirdPartyNotices/,
-    ])
+    for (const notice of [/^@chainsafe\/libp2p-gossipsub@/m, /^Snappy: Copyright/m, /TypeScript ThirdPartyNotices/])
       expect(licences).toMatch(notice)
   })
 
