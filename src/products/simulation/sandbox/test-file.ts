@@ -26,7 +26,7 @@ export function runnerOf(file: string): TestRunner {
     define: (title, { timeoutMs, mode }, body) => (mode === undefined ? test : test[mode])(title, body, timeoutMs),
   })
   if (globals.__vitest_index__ !== undefined) return using('vitest', globals.__vitest_index__.test)
-  // The packages `expect` and `@vitest/expect` leave Jest's mark under any runner. Only Jest runs the file in a context of its own.
+  // The packages `expect` and `vitest` leave Jest's mark under any runner. Only Jest runs the file in a context of its own.
   const isJest = Symbol.for('$$jest-matchers-object') in globalThis && runInThisContext('globalThis') !== globalThis
   if (isJest) return using('jest', globals.test ?? createRequire(file)('@jest/globals').test)
   const { test } = process.getBuiltinModule('node:test')

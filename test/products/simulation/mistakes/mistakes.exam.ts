@@ -33,7 +33,7 @@ test('a helper takes seeds of the right test, and runs the `after` hooks', { tim
 })
 
 test("node:test is recognized although a package has left Jest's mark", { timeout: TIMEOUT_MS }, async () => {
-  const args = ['--test-reporter=tap', '--import=@vitest/expect', 'examples/mistakes/02-retry-without-idempotence.mjs']
+  const args = ['--test-reporter=tap', '--import=vitest', 'examples/mistakes/02-retry-without-idempotence.mjs']
   const { stdout } = await run(process.execPath, args, { cwd: ROOT, env: { OTTLA_SEEDS: '0' }, timeoutMs: TIMEOUT_MS })
   expect(String(stdout)).toMatch('# pass 1')
 })
