@@ -115,7 +115,7 @@ export class Bench {
     if (!withFastest || nodeCount > 1 || !this.inFull) return
     const kfake = await buildKfake()
     if (kfake !== undefined) yield await startKfake(kfake)
-    else this.say('not compared with kfake, which needs go (1.26 or newer)')
+    else this.say('not compared with kfake, which needs Go 1.27')
     yield await startFloor()
   }
 }

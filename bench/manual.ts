@@ -11,8 +11,6 @@ export interface ManualRow {
   readonly kafkaId?: string
   /** The wait at which a round is given up. */
   readonly givenUpMs?: number
-  /** True if the saved rounds ended while Kafka was still compiling, and a warm Kafka is faster than Ottla. Such a row has no ratio. */
-  readonly isKafkaCold?: true
   /** Heading of its column in the README, if it stands there too. */
   readonly readme?: string
 }
@@ -25,17 +23,15 @@ export const MANUAL_ROWS: readonly ManualRow[] = [
   { id: 'members.leave', what: 'Rebalance after a member leaves', unit: 'ms' },
   { id: 'clean-tests.kafka', what: 'One test in Node, with a new topic and group', unit: 'ms', readme: 'a short test' },
   { id: 'java.first', what: 'JUnit: first test has its broker', unit: 'ms' },
-  { id: 'produce.flushed.rate', kafkaId: 'produce.paged.rate', what: 'One producer, only Ottla flushes', unit: 'MB/s', isKafkaCold: true },
+  { id: 'produce.flushed.rate', kafkaId: 'produce.paged.rate', what: 'One producer, only Ottla flushes', unit: 'MB/s' },
   { id: 'consume.rate', what: 'One consumer in a group', unit: 'MB/s' },
   { id: 'catch-up.warm.cpu', what: 'CPU time for reading old records', unit: 's/GB' },
-  { id: 'latency.paged.p99', what: 'p99 latency, neither flushes', unit: 'ms' },
   { id: 'latency.flushed.p50', kafkaId: 'latency.paged.p50', what: 'Median latency, only Ottla flushes', unit: 'ms' },
   {
     id: 'cluster-produce.flushed.rate',
     kafkaId: 'cluster-produce.paged.rate',
     what: 'Three replicas: one producer, only Ottla flushes',
     unit: 'MB/s',
-    isKafkaCold: true,
   },
   {
     id: 'cluster-latency.flushed.p50',
@@ -43,6 +39,7 @@ export const MANUAL_ROWS: readonly ManualRow[] = [
     what: 'Three replicas: median latency, only Ottla flushes',
     unit: 'ms',
   },
+  { id: 'keyed.flushed.p50', kafkaId: 'keyed.paged.p50', what: '300 partitions: median latency, only Ottla flushes', unit: 'ms' },
 ]
 
 export const MANUAL_IDS: ReadonlySet<string> = new Set(MANUAL_ROWS.flatMap(({ id, kafkaId }) => [id, kafkaId ?? id]))
@@ -60,7 +57,7 @@ export function manualFigures(figures: readonly Figure[]): ManualFigure[] {
   const valuesOf = (id: string) => figures.find(({ row }) => row.id === id)?.values
   return MANUAL_ROWS.map(row => {
     const [ottla, kafka] = [valuesOf(row.id)?.ottla, valuesOf(row.kafkaId ?? row.id)?.kafka]
-    const ratio = row.isKafkaCold ? undefined : ottla && kafka && median(ottla) / median(kafka)
+    const ratio = ottla && kafka && median(ottla) / median(kafka)
     return { ...row, ottla, kafka, lead: ratio && (rowOf(row.id).better === 'higher' ? ratio : 1 / ratio) }
   })
 }
@@ -68,7 +65,6 @@ export function manualFigures(figures: readonly Figure[]): ManualFigure[] {
 /** Names the broker that is ahead, and by how much. Differences below a fifth are within the spread between runs. */
 export function aheadOf(figure: ManualFigure): { readonly who: 'Ottla' | 'Kafka' | undefined; readonly text: string } {
   const { lead } = figure
-  if (figure.isKafkaCold) return { who: 'Kafka', text: 'Kafka, once it is warm' }
   if (lead === undefined) return { who: undefined, text: '' }
   const times = Math.max(lead, 1 / lead)
   if (times < 1.2) return { who: undefined, text: 'about equal' }
@@ -94,7 +90,7 @@ export function manualTable(figures: readonly ManualFigure[]): string[][] {
   const rows = figures.map(figure => {
     const { what, ottla, kafka, unit } = figure
     const theirs = ottla !== undefined && kafka === undefined ? '–' : overOf(figure) + amount(kafka, unit, { withRange: true })
-    return [what, amount(ottla, unit, { withRange: true }), figure.isKafkaCold ? `not yet warm: ${theirs}` : theirs, aheadOf(figure).text]
+    return [what, amount(ottla, unit, { withRange: true }), theirs, aheadOf(figure).text]
   })
   return [['', 'Ottla', 'Apache Kafka', 'ahead'], ...rows]
 }

@@ -35,7 +35,6 @@ test.each([
   ['consume.rate', [110], [100], 'about equal'],
   ['consume.rate', [100], [110], 'about equal'],
   ['consume.rate', [100], [], ''],
-  ['cluster-produce.flushed.rate', [78], [45], 'Kafka, once it is warm'],
 ])('%s with %j beside %j of Kafka: "%s" is ahead', (id, ottla, kafka, text) => {
   expect(aheadOf(manualFigures(figuresOf({ [id]: { ottla, kafka } })).find(row => row.id === id)!).text).toBe(text)
 })
