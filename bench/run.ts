@@ -19,7 +19,7 @@ const NAMES = Object.keys(CELLS)
 const FAULT_NAMES = Object.keys(FAULT_CELLS)
 
 const HELP = `npm run bench [-- options]
-Measures the rows of docs/operate/performance.md beside Apache Kafka, in 15 to 20 minutes.
+Measures the rows of docs/operate/performance.md beside Apache Kafka, in about 40 minutes.
   --all              the rows of bench/README.md too, in about two hours
   --only CELL,CELL   these cells alone: ${NAMES.join(', ')}
                      "faults" stands for the cells from ${FAULT_NAMES[0]} to ${FAULT_NAMES.at(-1)}
