@@ -212,7 +212,9 @@ export class ClusterInvariants {
       // As a leader it would make the others delete the records before its start.
       if (copy !== undefined && copy.log.logStartOffset > 0 && this.#topics.some(({ name, keepsAll }) => name === topic && keepsAll))
         broken(`broker ${id} is in sync for ${topic}-${partition}, but its log starts at ${copy.log.logStartOffset}`)
-      const logStartOffset = copy?.log.localStartOffset ?? firstOffset(storedBatches(diskOf(member), topic, partition)!)
+      const logStartOffset = copy?.log.localStartOffset ?? firstOffset(theirs)
+      // Retention may have emptied a log. Its start is then known only once it is open again.
+      if (logStartOffset === undefined) continue
       const copies = [
         { batches, logStartOffset: log.localStartOffset },
         { batches: theirs, logStartOffset },
@@ -265,9 +267,9 @@ function hashOf(image: MetadataImage): number {
   return sum
 }
 
-function firstOffset(batches: Iterable<{ readonly baseOffset: number }>): number {
+function firstOffset(batches: Iterable<{ readonly baseOffset: number }>): number | undefined {
   for (const { baseOffset } of batches) return baseOffset
-  return 0
+  return undefined
 }
 
 function broken(how: string): never {

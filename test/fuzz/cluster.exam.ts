@@ -52,6 +52,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(result.troubles['bad disks']).toBeGreaterThan(0)
   })
 
+  test('seed 1114994376, in which a node is down while retention has emptied its log', async () => {
+    expect(reasonsOf(await simulate(1114994376, clusterPlanOf(1114994376)))).toEqual([])
+  })
+
   test.each([24, 32])('seed %d, in which a replica is away while tombstones and markers are removed', async seed => {
     const result = await simulate(seed, clusterPlanOf(seed))
     expect(reasonsOf(result)).toEqual([])
