@@ -148,8 +148,8 @@ export interface Expiry {
 
 /**
  * Returns whether compaction has removed so much, or so long ago, that the segments of the log are copied anew.
- * They are also copied anew if the archive may have missed a tombstone or a marker, because it was away for longer than these are kept. It
- * would otherwise keep the deleted value, or the aborted records.
+ * They are also copied anew if the archive may have missed a tombstone or a marker. It would otherwise keep the deleted value, or the
+ * aborted records.
  */
 export function isWorthCopyingAnew(archived: ArchivedPartition, log: LedLog, nowMs: number, expiry: Expiry): boolean {
   // A segment of an earlier leader may reach into the open one here. Copying anew would not replace it.
@@ -157,10 +157,25 @@ export function isWorthCopyingAnew(archived: ArchivedPartition, log: LedLog, now
   const endOffset = copies.at(-1)?.endOffset ?? 0
   const localBytes = log.segments.reduce((sum, segment) => sum + (segment.baseOffset < endOffset ? segment.sizeBytes : 0), 0)
   const isOld = copies.some(({ copiedAtMs }) => nowMs - copiedAtMs > MAX_UNCOMPACTED_MS)
-  const mayHaveMissed = copies.some(
-    (copy, i) => i > 0 && copy.baseOffset < expiry.removedTo && copy.copiedAtMs - copies[i - 1]!.copiedAtMs >= expiry.deleteRetentionMs,
-  )
+  const mayHaveMissed = mayLackRemoved(copies, expiry)
   // A batch grows when its tombstone gets a delete horizon, so a smaller copy is outdated too, unless it begins within a segment.
   if (mayHaveMissed && copies[0]!.baseOffset <= log.segments[0]!.baseOffset) return sizeOf(copies) !== localBytes
   return sizeOf(copies) > (isOld || mayHaveMissed ? localBytes : 2 * localBytes + MIB)
+}
+
+/**
+ * Returns whether a copy may lack a tombstone or a marker, while an older copy has the records that it ends. Both must hold for that:
+ * - The copy was made `deleteRetentionMs` or more after its records were written, which was after those of the copy before it.
+ * - It was made that long after another copy. So a log that was just copied anew is not copied again.
+ *
+ * Example, with one day: a slow store takes a segment each hour, and is two days behind. A copy of Friday has Wednesday's records
+ * without their tombstones, and a copy of Monday has the deleted values.
+ */
+function mayLackRemoved(copies: readonly Extent[], { removedTo, deleteRetentionMs }: Expiry): boolean {
+  const oldestCopyMs = copies.reduce((least, { copiedAtMs }) => Math.min(least, copiedAtMs), Number.POSITIVE_INFINITY)
+  return copies.slice(1).some(({ baseOffset, copiedAtMs }, i) => {
+    // A producer may give its records a time in the future.
+    const writtenAfterMs = Math.min(copies[i]!.maxTimestamp, copies[i]!.copiedAtMs)
+    return baseOffset < removedTo && copiedAtMs - Math.max(writtenAfterMs, oldestCopyMs) >= deleteRetentionMs
+  })
 }

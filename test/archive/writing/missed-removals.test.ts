@@ -1,4 +1,4 @@
-// The store is away for longer than delete.retention.ms, so the archive never gets a tombstone or a marker.
+// The archive is behind for longer than delete.retention.ms, so its segments lack a tombstone or a marker.
 import { expect, test } from 'vitest'
 import { restoreArchive } from '../../../src/archive/restore/restore.ts'
 import { HEALTHY_STORE } from '../../../src/env/virtual/objects.ts'
@@ -20,6 +20,18 @@ async function keysIn({ kafka }: TestCluster): Promise<string[]> {
   while (!keys.has('end')) for (const { key } of await consumer.poll({ maxWaitMs: 500 })) keys.add(String(key))
   await consumer.close()
   return [...keys].sort()
+}
+
+async function keysAfterRestore(cluster: TestCluster): Promise<string[]> {
+  await cluster.stopAll()
+  const restored = new TestCluster(cluster.world, { voters: [2], properties })
+  const nodes = [{ env: cluster.world.env('node-2'), nodeId: 2, directory: '/data' }]
+  await restoreArchive(cluster.clientEnv, { archive: ADDRESS, executes: true, target: { nodes } })
+  await restored.startAll()
+  const keys = await keysIn(restored)
+  await restored.kafka.close()
+  await restored.stopAll()
+  return keys
 }
 
 test.each(['a deleted key', 'an aborted record'])('a restore does not bring back %s', kind =>
@@ -63,16 +75,40 @@ test.each(['a deleted key', 'an aborted record'])('a restore does not bring back
       await archived.whole()
       await archived.sleep(120_000)
       await Promise.all([plain.close(), transactional.close()])
-      await cluster.stopAll()
-
-      const restored = new TestCluster(cluster.world, { voters: [2], properties })
-      const nodes = [{ env: cluster.world.env('node-2'), nodeId: 2, directory: '/data' }]
-      await restoreArchive(cluster.clientEnv, { archive: ADDRESS, executes: true, target: { nodes } })
-      await restored.startAll()
-      expect(await keysIn(restored)).toEqual(['end', 'filler', 'kept'])
-      await restored.kafka.close()
-      await restored.stopAll()
+      expect(await keysAfterRestore(cluster)).toEqual(['end', 'filler', 'kept'])
     },
     { ...ONE_NODE, properties },
   ),
 )
+
+test('a restore does not bring back a key that was deleted while a slow store copied one segment after another', () =>
+  withArchive(
+    async archived => {
+      const { cluster, server } = archived
+      const configs = { 'cleanup.policy': 'compact', 'internal.segment.bytes': '2048', 'delete.retention.ms': '10000' }
+      await archived.createTopic('t', { configs })
+      const producer = cluster.kafka.producer({ idempotent: false })
+      let keyCount = 0
+      const fill = async (count: number) => {
+        for (let i = 0; i < count; i++) await producer.send({ topic: 't', key: `filler ${keyCount++}`, value: ''.padEnd(1500) })
+      }
+      await producer.send({ topic: 't', key: 'gone', value: 'a' })
+      await fill(3)
+      await archived.whole()
+      server.faults = { ...HEALTHY_STORE, latencyMs: [200, 200] }
+      await fill(30)
+      await producer.send({ topic: 't', key: 'gone', value: null })
+      for (let i = 0; i < 60; i++) {
+        await fill(1)
+        await archived.sleep(1000)
+      }
+      server.faults = HEALTHY_STORE
+      await producer.send({ topic: 't', key: 'end', value: 'c' })
+      await archived.sleep(120_000)
+      await producer.close()
+      const keys = await keysAfterRestore(cluster)
+      expect(keys.filter(key => !key.startsWith('filler'))).toEqual(['end'])
+      expect(keys).toHaveLength(keyCount + 1)
+    },
+    { ...ONE_NODE, properties },
+  ))

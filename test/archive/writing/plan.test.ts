@@ -107,6 +107,22 @@ test.each([
   expect(isWorthCopyingAnew(grown(ID, copies), LOG, 1000, { removedTo: 150, deleteRetentionMs: 1000 })).toBe(expected)
 })
 
+test.each([
+  ['is copied anew if the store was away', [0, 100, 200], [0, 100, 1100], true],
+  ['is copied anew if the store was slow', [0, 100, 200], [0, 600, 1200], true],
+  ['is copied anew if the store was away, and its records are from the future', [9000, 9000, 9000], [0, 100, 1100], true],
+  ['is not copied anew if the store kept up', [0, 600, 1200], [0, 600, 1200], false],
+  ['is not copied anew twice', [0, 100, 200], [5000, 5001, 5002], false],
+])('a log that has lost tombstones %s', (_, timestamps, copyTimes, expected) => {
+  const copies = extents('segment 0-100, segment 100-200, segment 200-300').map((extent, i) => ({
+    ...extent,
+    sizeBytes: 101,
+    maxTimestamp: timestamps[i]!,
+    copiedAtMs: copyTimes[i]!,
+  }))
+  expect(isWorthCopyingAnew(grown(ID, copies), LOG, 6000, { removedTo: 250, deleteRetentionMs: 1000 })).toBe(expected)
+})
+
 test('a tail takes the small backlogs, and at most 256 MiB', () => {
   const sizes = (mibs: number[]) => fitForTail(mibs.map(mib => ({ sizeBytes: mib * MIB }))).map(({ sizeBytes }) => sizeBytes / MIB)
   expect(sizes([33, 2, 1])).toEqual([1, 2])
