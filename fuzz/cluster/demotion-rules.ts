@@ -56,7 +56,7 @@ export class DemotionRules implements MetadataRule {
 
   check(changes: readonly ImageChange[], image: MetadataImage, before: ReadonlyMap<number, BrokerImage>): string | undefined {
     const brokers = new Map(before)
-    const faults = changes.map(change => this.#follow(change, image, brokers))
+    const faults = changes.map(change => this.#follow(change, image, brokers, before))
     const demoted = [...image.brokers.values()].filter(isDemoted).map(({ brokerId }) => brokerId)
     this.count += demoted.filter(id => !this.demoted.includes(id)).length
     this.demoted = demoted
@@ -65,8 +65,8 @@ export class DemotionRules implements MetadataRule {
   }
 
   /** Applies the change to `brokers`. @returns the rule that it breaks, if any */
-  #follow(change: ImageChange, image: MetadataImage, brokers: Brokers): string | undefined {
-    if (change.type === 'partitionChanged') return this.#shrunkTooFar(change, image, brokers)
+  #follow(change: ImageChange, image: MetadataImage, brokers: Brokers, before: ReadonlyMap<number, BrokerImage>): string | undefined {
+    if (change.type === 'partitionChanged') return replacesLeader(change, before) ? undefined : this.#shrunkTooFar(change, image, brokers)
     if (change.type !== 'brokerChanged') return undefined
     const { brokerId, broker, previous } = change
     if (broker === undefined) brokers.delete(brokerId)
@@ -99,6 +99,15 @@ export class DemotionRules implements MetadataRule {
     if (dropped === undefined) return undefined
     return `the demotion of broker ${dropped} left ${topic.name}-${partition.partition} with ${isr.length} of ${leastSize} in-sync replicas`
   }
+}
+
+/**
+ * True if the only replica that leaves the in-sync set is a leader that an earlier decision has demoted. That leader cannot commit, and
+ * is replaced as any other would be, however small the set becomes.
+ */
+function replacesLeader({ partition, previous }: PartitionChange, before: ReadonlyMap<number, BrokerImage>): boolean {
+  const left = previous?.isr.filter(id => !partition.isr.includes(id)) ?? []
+  return left.length === 1 && left[0] === previous!.leader && isDemoted(before.get(left[0]))
 }
 
 /** @param before  the brokers before these decisions */

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { clusterPlanOf } from '../../fuzz/cluster/cluster-plan.ts'
+import { limpingPlanOf } from '../../fuzz/cluster/limping-plan.ts'
 import { livenessPlanOf } from '../../fuzz/liveness/liveness-plan.ts'
 import { overloadPlanOf } from '../../fuzz/overload/overload-plan.ts'
 import type { Plan, Trouble } from '../../fuzz/plan.ts'
@@ -54,6 +55,10 @@ describe('a cluster with faults keeps its guarantees', () => {
 
   test('seed 1114994376, in which a node is down while retention has emptied its log', async () => {
     expect(reasonsOf(await simulate(1114994376, clusterPlanOf(1114994376)))).toEqual([])
+  })
+
+  test('limping seed 561978255, in which a demoted leader stalls while only one follower is in sync', async () => {
+    expect(reasonsOf(await simulate(561978255, limpingPlanOf(561978255)))).toEqual([])
   })
 
   test.each([24, 32])('seed %d, in which a replica is away while tombstones and markers are removed', async seed => {
