@@ -167,9 +167,11 @@ export function splitWith(
   const voters = [...state.leader.replicas.values()].filter(replica => replica.isVoter)
   // The two logs diverge at `offset`. Once all voters have flushed the leader's entries beyond it, the sender can no longer be elected.
   const isDecided = voters.length > 0 && voters.every(({ flushedOffset }) => flushedOffset > offset)
+  // A node that has yielded votes only for a log that reaches this epoch (election.ts), so one such log must survive a power cut.
+  const isEpochFlushed = entryAt(ours.epochs, state.log.flushedOffset - 1)?.epoch === state.epoch
   return {
     commonOffset: isExact ? offset : 0,
-    mustYield: ours.committedOffset > offset && (!isOnlyTheirsUsed || isDecided),
+    mustYield: ours.committedOffset > offset && isEpochFlushed && (!isOnlyTheirsUsed || isDecided),
     prevails: isOnlyTheirsUsed && isVoter(state.voters, sender),
   }
 }

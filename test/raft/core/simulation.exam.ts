@@ -28,6 +28,7 @@ describe('a simulated quorum', () => {
     ['only the last two leaders can win, and the links of the latest have stalled', 7_808_726],
     ['the leader before the stalled one is needed, because a voter has lost its disk', 7_820_512],
     ['a removed voter saves its vote long after it has lost the elected leader', 1_525_798_830],
+    ['the leader with the winning history crashes before it has flushed an entry of its epoch', 1_923_915_250],
   ])('recovers although %s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })

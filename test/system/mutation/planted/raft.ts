@@ -62,6 +62,13 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     caughtBy: SCENARIOS,
   },
   {
+    name: 'raft: a node yields before the leader has flushed an entry of its epoch',
+    file: 'src/raft/core/history.ts',
+    text: ' && isEpochFlushed',
+    replacement: '',
+    caughtBy: SCENARIOS,
+  },
+  {
     name: 'raft: a broker gives up the only used history too early',
     file: 'src/raft/core/history.ts',
     text: ' && (!isOnlyTheirsUsed || isDecided)',
