@@ -2,9 +2,10 @@
 // or replaces disks by empty ones, one at a time.
 
 import type { Admin } from '../../src/client/admin/admin.ts'
-import { type Env, sleep } from '../../src/env/env.ts'
+import type { RaftVoter } from '../../src/client/admin/cluster.ts'
+import { type Env, sleep, within } from '../../src/env/env.ts'
 import type { SeededRandom } from '../../src/env/virtual/random.ts'
-import type { ClusterNode } from '../../src/products/simulation/cluster/node.ts'
+import { type ClusterNode, hostOf, INTERNAL_PORT } from '../../src/products/simulation/cluster/node.ts'
 import type { TopicPlan } from '../plan.ts'
 import { type Calm, kafkaOf, type Stage } from '../workloads.ts'
 
@@ -22,6 +23,11 @@ export interface QuorumWork {
   readonly keepCalm: (calm: Calm | undefined) => void
   /** Called after each change. */
   readonly done: () => void
+}
+
+/** The ways in which the operator reaches the cluster. */
+interface Access extends Pick<QuorumWork, 'nodes'> {
+  readonly admin: Admin
 }
 
 /** Removes or adds a random voter, again and again. */
@@ -58,7 +64,7 @@ export async function replaceDisks(env: Env, stage: Stage, { nodes, random, what
     const victim = random.pick(nodes)
     if (whatIsMissing() !== '' || !canSpare(victim)) continue
     victim.replaceDisk(random.pick([1, 100, 1000]) * random.fraction())
-    await giveVoice(env, admin, { nodeId: victim.id, directoryId: victim.lostDirectoryId! })
+    await giveVoice(env, { admin, nodes }, { nodeId: victim.id, directoryId: victim.lostDirectoryId! })
     done()
   }
   await kafka.close()
@@ -80,7 +86,8 @@ export function canSpare({ node }: ClusterNode): boolean {
  * Makes a node with a new disk a voter, as `ottla quorum remove` and `ottla quorum add` do.
  * @param lost  the voter entry with the directory that is gone
  */
-async function giveVoice(env: Env, admin: Admin, lost: { readonly nodeId: number; readonly directoryId: string }): Promise<void> {
+async function giveVoice(env: Env, access: Access, lost: RaftVoter): Promise<void> {
+  const { admin } = access
   for (;;) {
     try {
       const { voters, observers } = await admin.describeMetadataQuorum()
@@ -89,10 +96,27 @@ async function giveVoice(env: Env, admin: Admin, lost: { readonly nodeId: number
       if (voter?.directoryId === lost.directoryId) await admin.removeRaftVoter(lost)
       else if (voter !== undefined) return
       else if (observer?.directoryId != null && observer.directoryId !== lost.directoryId)
-        await admin.addRaftVoter({ nodeId: lost.nodeId, directoryId: observer.directoryId })
+        await addVoter(env, access, { nodeId: lost.nodeId, directoryId: observer.directoryId })
     } catch {
       // No node answered, or the node is not ready yet. The next attempt follows.
     }
     await sleep(env.clock, RETRY_MS)
+  }
+}
+
+/**
+ * These nodes have no gossip, so the leader may never have heard the address of a node that is only a controller. The operator then names
+ * that address in the request, as Kafka's tool does.
+ */
+async function addVoter(env: Env, { admin, nodes }: Access, voter: RaftVoter): Promise<void> {
+  try {
+    await admin.addRaftVoter(voter)
+  } catch (error) {
+    const broker = nodes.find(node => node.broker !== undefined)?.broker
+    if (broker === undefined || !(error as Error).message.includes('the request has no listener')) throw error
+    const { nodeId: voterId, directoryId: voterDirectoryId } = voter
+    const listeners = [{ name: 'CONTROLLER', host: hostOf(voterId), port: INTERNAL_PORT }]
+    const request = { clusterId: null, timeoutMs: OPERATION_MS, voterId, voterDirectoryId, listeners, ackWhenCommitted: true }
+    await within(env.clock, OPERATION_MS, broker.controller.addVoter(request))
   }
 }

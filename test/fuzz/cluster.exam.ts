@@ -57,6 +57,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(1114994376, clusterPlanOf(1114994376)))).toEqual([])
   })
 
+  test('seed 542001017, in which a broker leads the quorum, and lacks the address of a controller that is to vote again', async () => {
+    expect(reasonsOf(await simulate(542001017, clusterPlanOf(542001017)))).toEqual([])
+  })
+
   test('limping seed 561978255, in which a demoted leader stalls while only one follower is in sync', async () => {
     expect(reasonsOf(await simulate(561978255, limpingPlanOf(561978255)))).toEqual([])
   })
