@@ -154,9 +154,14 @@ function evidenceOf({ cluster, clients, ledger }: Playing, reads: ScriptEvidence
     }
   }
   // A marker has the broker's time, which may be that of a record.
-  const isPlain = ({ offset, timestamp }: BatchId) =>
-    clients.sent.some(sent => sent.transaction === undefined && sent.timestamp === timestamp && (sent.offset ?? offset) === offset)
-  const batches = [...ledger.partitions.values()].flatMap(({ batches }) => [...batches.values()])
-  const lost = batches.find(batch => batch.keepers.length === 0 && batch.limit !== undefined && !isPlain(batch))
-  return { isCompacted: cluster.setup.compact === 1, sent: clients.sent, reads, whereaboutsOf, transactionLimit: lost?.limit }
+  const sentIn = ({ offset, timestamp }: BatchId) =>
+    clients.sent.filter(sent => sent.timestamp === timestamp && (sent.offset ?? offset) === offset)
+  const lostIn = ({ batches }: TrackedPartition) =>
+    [...batches.values()].filter(({ keepers, limit }) => keepers.length === 0 && limit !== undefined)
+  const isPlain = (batch: BatchId) => sentIn(batch).some(({ transaction }) => transaction === undefined)
+  const transactionLimit = [...ledger.partitions.values()].flatMap(lostIn).find(batch => !isPlain(batch))?.limit
+  const lostMarkerIn = [...reads.keys()].filter(partition =>
+    lostIn(ledger.partitions.get(`${TOPIC}-${partition}`)!).some(batch => sentIn(batch).length === 0),
+  )
+  return { isCompacted: cluster.setup.compact === 1, sent: clients.sent, reads, whereaboutsOf, transactionLimit, lostMarkerIn }
 }

@@ -14,6 +14,7 @@ export const LIMITS = {
   expiredTombstone: 'keys that were deleted since the split may be back',
   recovered: 'If the replica was out of sync, acknowledged records may be missing',
   displaced: 'a replica may lack an older value that compaction had removed in favour of a lost one',
+  lostMarker: 'If a transaction marker was lost, the replicas may differ in the records that compaction had removed because of it',
   notSetAside: 'before its crash instead of setting them aside',
   noLeader: 'No running replica is known to have all acknowledged records',
   noController: 'if most voters were restored or are lost, no controller is elected',

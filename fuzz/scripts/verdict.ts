@@ -58,6 +58,8 @@ export interface ScriptEvidence {
   readonly whereaboutsOf: (record: SentRecord) => Whereabouts
   /** The limit under which a batch of a transaction, a marker, or an entry of the transaction log was lost; undefined if none was. */
   readonly transactionLimit: Limit | undefined
+  /** The partitions that have lost a transaction's marker under a limit. */
+  readonly lostMarkerIn: readonly number[]
 }
 
 export function judge(evidence: ScriptEvidence): Finding[] {
@@ -78,7 +80,8 @@ function losses(evidence: ScriptEvidence): Finding[] {
     if (isInLeaderLog) {
       // A transaction that hangs has its own finding.
       if (record.offset! >= evidence.reads[record.partition]![0]!.lastStableOffset) return []
-      return [{ what: 'a stored record is not delivered', detail, limit: record.transaction && evidence.transactionLimit }]
+      const excuse = (record.transaction && evidence.transactionLimit) ?? markerLimit(evidence, record.partition)
+      return [{ what: 'a stored record is not delivered', detail, limit: excuse }]
     }
     const lost = {
       what: 'an acknowledged record has left the topic',
@@ -113,23 +116,28 @@ function displacedLimit(
   return evidence.isCompacted && later.some(isLost) ? 'displaced' : undefined
 }
 
+/** A marker lets compaction remove aborted records, and older values in favour of those behind its transaction. Its loss cannot undo that. */
+function markerLimit({ isCompacted, lostMarkerIn }: ScriptEvidence, partition: number): Limit | undefined {
+  return isCompacted && lostMarkerIn.includes(partition) ? 'lostMarker' : undefined
+}
+
 function differences(evidence: ScriptEvidence): Finding[] {
   const shown = ({ records }: ReplicaRead) =>
     evidence.isCompacted ? [...new Map(records.map(record => [record.key, record])).values()].filter(each => !each.isTombstone) : records
   return evidence.reads.flatMap(([leader, ...followers], partition) => {
-    const what = 'in-sync replicas deliver different records'
+    const [what, limit] = ['in-sync replicas deliver different records', markerLimit(evidence, partition)]
     const onlyIn = (one: ReplicaRead, other: ReplicaRead): Finding[] =>
       shown(one)
         .filter(record => !shown(other).some(({ offset, timestamp }) => offset === record.offset && timestamp === record.timestamp))
         .map(record => {
           const detail = `node ${one.nodeId} delivers ${describe({ ...record, partition })}, and node ${other.nodeId} does not`
-          return { what, detail, limit: displacedLimit(evidence, { ...record, partition }) }
+          return { what, detail, limit: displacedLimit(evidence, { ...record, partition }) ?? limit }
         })
     return followers.flatMap(follower => {
       const detail = `partition ${partition} is stable up to ${follower.lastStableOffset} on node ${follower.nodeId}, unlike on its leader`
       return follower.lastStableOffset === leader!.lastStableOffset
         ? [...onlyIn(leader!, follower), ...onlyIn(follower, leader!)]
-        : [{ what, detail }]
+        : [{ what, detail, limit }]
     })
   })
 }

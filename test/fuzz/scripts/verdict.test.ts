@@ -13,7 +13,7 @@ const inTransaction = (result: SentTransaction['result'], ...offsets: number[]):
 const [first, second, tombstone] = [record(0), record(1), record(2, { isTombstone: true })]
 const [committed, aborted, unknown] = [inTransaction('committed', 0), inTransaction('aborted', 0), inTransaction('unknown', 0, 1)]
 
-interface Case extends Partial<Whereabouts>, Partial<Pick<ScriptEvidence, 'isCompacted' | 'transactionLimit'>> {
+interface Case extends Partial<Whereabouts>, Partial<Pick<ScriptEvidence, 'isCompacted' | 'transactionLimit' | 'lostMarkerIn'>> {
   readonly sent: readonly SentRecord[]
   readonly leader: readonly SentRecord[]
   /** Default: as the leader. */
@@ -28,6 +28,7 @@ function findingsOf({
   lastStableOffset = 9,
   isCompacted = false,
   transactionLimit,
+  lostMarkerIn = [],
   ...where
 }: Case): string[] {
   const reads = [leader, follower].map((records, i) => {
@@ -42,7 +43,7 @@ function findingsOf({
     limit: undefined,
     ...where,
   })
-  const findings = judge({ isCompacted, sent, reads: [reads], whereaboutsOf, transactionLimit })
+  const findings = judge({ isCompacted, sent, reads: [reads], whereaboutsOf, transactionLimit, lostMarkerIn })
   return findings.map(({ what, limit }) => (limit === undefined ? what : `allowed: ${limit}`))
 }
 
@@ -95,6 +96,13 @@ describe('the verdict', () => {
       ['allowed: late', 'allowed: notSetAside'],
     ],
     ['a plain record beside a lost marker', { sent: [first], leader: [], transactionLimit: 'late' }, [LOST]],
+    [
+      'compacted replicas that differ after a lost marker',
+      { isCompacted: true, sent: aborted, leader: [], follower: aborted, lostMarkerIn: [0] },
+      ['allowed: lostMarker'],
+    ],
+    ['the same without compaction', { sent: aborted, leader: [], follower: aborted, lostMarkerIn: [0] }, [DIFFERENT]],
+    ['the same in another partition', { isCompacted: true, sent: aborted, leader: [], follower: aborted, lostMarkerIn: [1] }, [DIFFERENT]],
   ])('names %s', (_, evidence, expected) => expect(findingsOf(evidence)).toEqual(expected))
 })
 
