@@ -12,7 +12,8 @@ const NUMBERS = {
 }
 const THREE_NODES = `-n 3 -p 9092 -X num.partitions=4 ${AUTHORIZER}`
 
-// Without RapidJSON, the tests that read the client's statistics skip themselves.
+// Without RapidJSON, the tests that read the client's statistics skip themselves. GCC 15 and later refuse a template of
+// RapidJSON 1.1.0 that no test uses, unless -Wno-template-body is given.
 const LIBRDKAFKA = {
   version: '2.15.1',
   debian: FOR_LIBRDKAFKA,
@@ -22,7 +23,8 @@ const LIBRDKAFKA = {
     tar -xzf "$(npm pack --silent @confluentinc/kafka-javascript@1.10.1)" --strip-components 3 package/deps/librdkafka
     apt-get download -qq rapidjson-dev && dpkg-deb -x rapidjson-dev*.deb rapidjson
     export CPLUS_INCLUDE_PATH=$PWD/rapidjson/usr/include
-    ./configure --disable-gssapi --disable-curl --disable-optimization >build.log
+    ./configure --disable-gssapi --disable-curl --disable-optimization --CXXFLAGS=-Wno-template-body >build.log
+    grep -q 'WITH_RAPIDJSON 1' config.h
     make -j2 libs >>build.log
     make -j2 -C tests build >>build.log
     KAFKA_PATH=$CACHE/kafka-4.3.1 make -C tests/java >>build.log`,
