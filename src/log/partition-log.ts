@@ -237,6 +237,11 @@ export class PartitionLog {
     return reachedEpochOf(this.#log)
   }
 
+  /** True while `reachEpoch` waits for the disk. */
+  get isStoringEpoch(): boolean {
+    return this.#log.shared.reachedEpochs.isWriting(this.#log)
+  }
+
   /** Stores that the records below `startOffset` are all that this epoch began with. If they are ackable, it resolves when that is durable. */
   reachEpoch(reached: ReachedEpoch): Promise<void> {
     return this.#log.shared.reachedEpochs.store(this.#log, reached)

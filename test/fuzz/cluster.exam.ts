@@ -127,6 +127,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(9100096, livenessPlanOf(9100096)))).toEqual([])
   })
 
+  test('liveness seed 1762991165, with a needed follower whose write of a leader epoch hangs, while its other flushes end', async () => {
+    expect(reasonsOf(await simulate(1762991165, livenessPlanOf(1762991165)))).toEqual([])
+  })
+
   test('liveness seed 9100183, with a slow controller that alone reaches both other nodes', async () => {
     expect(reasonsOf(await simulate(9100183, livenessPlanOf(9100183)))).toEqual([])
   })

@@ -23,6 +23,8 @@ export class ReachedEpochs {
   readonly #clock: Clock
   readonly #meta: Kv
   #next: { readonly epochs: Map<LogState, ReachedEpoch>; readonly stored: Promise<void> } | undefined
+  /** The epochs of each write that is under way. */
+  readonly #writing = new Set<ReadonlyMap<LogState, ReachedEpoch>>()
 
   constructor(clock: Clock, meta: Kv) {
     this.#clock = clock
@@ -43,11 +45,17 @@ export class ReachedEpochs {
     return this.#next.stored
   }
 
+  isWriting(log: LogState): boolean {
+    return this.#writing.values().some(epochs => epochs.has(log))
+  }
+
   async #write(): Promise<void> {
-    const epochs = [...this.#next!.epochs].filter(([log]) => log.phase === 'open')
+    const epochs = new Map([...this.#next!.epochs].filter(([log]) => log.phase === 'open'))
     this.#next = undefined
-    const operations = epochs.map(([log, reached]): KvOperation => log.directory.durable.putReachedEpoch(reached))
+    this.#writing.add(epochs)
+    const operations = [...epochs].map(([log, reached]): KvOperation => log.directory.durable.putReachedEpoch(reached))
     const error = operations.length === 0 ? undefined : await this.#meta.batch(operations, { sync: true }).catch((error: Error) => error)
+    this.#writing.delete(epochs)
     for (const [log, reached] of epochs) {
       if (error !== undefined) failLog(log, error)
       else if (log.phase === 'open') {

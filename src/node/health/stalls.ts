@@ -123,8 +123,9 @@ function awaitsCommit({ leader }: LocalReplica): boolean {
   return leader !== undefined && (leader.highWatermark < leader.logEndOffset || leader.isr.length < leader.effectiveMinIsr)
 }
 
-function awaitsDisk({ log }: LocalReplica): boolean {
-  return log.ackableOffset < log.logEndOffset
+/** Flushed records of an earlier leader epoch still wait until the log has stored the present one. */
+function awaitsDisk({ log, highWatermark }: LocalReplica): boolean {
+  return log.ackableOffset < log.logEndOffset || (highWatermark < log.logEndOffset && log.isStoringEpoch)
 }
 
 /** Followers cannot have a record that the leader's disk has not taken. */
