@@ -61,6 +61,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(542001017, clusterPlanOf(542001017)))).toEqual([])
   })
 
+  test('seed 1061757393, in which a producer with an expired id sends a request just before its successor gets a late commit', async () => {
+    expect(reasonsOf(await simulate(1061757393, clusterPlanOf(1061757393)))).toEqual([])
+  })
+
   test('limping seed 561978255, in which a demoted leader stalls while only one follower is in sync', async () => {
     expect(reasonsOf(await simulate(561978255, limpingPlanOf(561978255)))).toEqual([])
   })

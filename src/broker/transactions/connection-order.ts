@@ -7,6 +7,8 @@
 //
 // - Requests are compared only within one kind, because clients use different connections for different kinds. librdkafka has a connection
 //   of its own to the transaction coordinator, and aiokafka sends InitProducerId on another one than the rest.
+// - Each producer id has its own order. A transactional id gets a new one when it has expired, and the process with the old one may still
+//   send requests. Only the coordinator knows which is current.
 // - A coordinator repeats its markers too, and they can also come through a third broker. So it numbers its requests. Releases up to 0.6.0
 //   do not, and the order of their connections to the internal listener counts.
 // - Produce needs no such rule: the sequence number of a late batch is in use already.
@@ -39,8 +41,8 @@ export const OVERTAKEN = new CloseConnection('a transactional request arrived af
 
 /** The youngest connections that have carried requests of one transactional id. */
 interface Youngest {
-  transaction?: ProducerConnection
-  offsets?: ProducerConnection
+  /** One for each kind and producer id. The one that was noted last comes last. */
+  producers: readonly ProducerConnection[]
   initialization?: {
     readonly connectionId: number
     /** Older connections whose InitProducerId was refused since then. */
@@ -49,11 +51,14 @@ interface Youngest {
 }
 
 interface ProducerConnection extends Omit<TransactionalRequest, 'transactionalId'> {
+  readonly kind: RequestKind
   readonly connectionId: number
 }
 
-/** Approximate memory of an entry without its transactional id. */
-const ENTRY_BYTES = 300
+/** Approximate memory of an entry without its transactional id and its producers, and that of each `ProducerConnection`. */
+const BYTES = { entry: 200, producer: 80 }
+/** The limit for `Youngest.producers`, so that a client that may use one transactional id cannot displace all others. */
+const MAX_PRODUCERS = 16
 /** Each restart of another broker adds a process. */
 const MAX_COORDINATOR_PROCESSES = 1000
 
@@ -74,13 +79,16 @@ export class ConnectionOrder {
    */
   isOvertaken(kind: RequestKind, { transactionalId, producerId, producerEpoch }: TransactionalRequest, { id }: Connection): boolean {
     const youngest = this.#use(transactionalId)
-    const last = youngest[kind]
-    if (last?.producerId === producerId) {
+    const before = youngest.producers
+    const last = before.find(each => each.kind === kind && each.producerId === producerId)
+    if (last !== undefined) {
       // The coordinator refuses a fenced producer, which must not take the place of its successor here.
       if (producerEpoch < last.producerEpoch) return false
       if (producerEpoch === last.producerEpoch && id <= last.connectionId) return id < last.connectionId
     }
-    youngest[kind] = { producerId, producerEpoch, connectionId: id }
+    const noted = { kind, producerId, producerEpoch, connectionId: id }
+    youngest.producers = [...before.filter(each => each !== last), noted].slice(-MAX_PRODUCERS)
+    this.#reserve(BYTES.producer * (youngest.producers.length - before.length))
     return false
   }
 
@@ -115,8 +123,8 @@ export class ConnectionOrder {
   }
 
   #use(transactionalId: string): Youngest {
-    const youngest = this.#ids.get(transactionalId) ?? {}
-    if (!this.#ids.delete(transactionalId)) this.#reserve(bytesOf(transactionalId))
+    const youngest = this.#ids.get(transactionalId) ?? { producers: [] }
+    if (!this.#ids.delete(transactionalId)) this.#reserve(bytesOf(transactionalId, youngest))
     this.#ids.set(transactionalId, youngest)
     return youngest
   }
@@ -124,14 +132,14 @@ export class ConnectionOrder {
   /** Forgets the ids that were not used for the longest time, until the bytes are free. */
   #reserve(bytes: number): void {
     this.#freeBytes -= bytes
-    for (const oldest of this.#ids.keys()) {
+    for (const [transactionalId, entry] of this.#ids) {
       if (this.#freeBytes >= 0) return
-      this.#ids.delete(oldest)
-      this.#freeBytes += bytesOf(oldest)
+      this.#ids.delete(transactionalId)
+      this.#freeBytes += bytesOf(transactionalId, entry)
     }
   }
 }
 
-function bytesOf(transactionalId: string): number {
-  return ENTRY_BYTES + 2 * transactionalId.length
+function bytesOf(transactionalId: string, { producers }: Youngest): number {
+  return BYTES.entry + BYTES.producer * producers.length + 2 * transactionalId.length
 }

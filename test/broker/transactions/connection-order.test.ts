@@ -30,6 +30,21 @@ test('a fenced producer on a younger connection neither disconnects its successo
   expect([OLD, YOUNG].map(each => order.isOvertaken('transaction', PRODUCER, each))).toEqual([true, false])
 })
 
+test('a former producer id of the transactional id does not end the protection of the present one', () => {
+  const order = newOrder()
+  order.isOvertaken('transaction', PRODUCER, YOUNG)
+  order.isOvertaken('transaction', { ...PRODUCER, producerId: 6 }, YOUNGEST)
+  expect([OLD, YOUNG].map(each => order.isOvertaken('transaction', PRODUCER, each))).toEqual([true, false])
+})
+
+test('any number of producer ids under one transactional id displace no other transactional id', () => {
+  const order = newOrder(5000)
+  order.isOvertaken('transaction', PRODUCER, YOUNG)
+  for (let producerId = 0; producerId < 1000; producerId++)
+    order.isOvertaken('transaction', { ...PRODUCER, transactionalId: 'u', producerId }, OLD)
+  expect(order.isOvertaken('transaction', PRODUCER, OLD)).toBe(true)
+})
+
 test('each older connection must repeat its InitProducerId once', () => {
   const order = newOrder()
   const connections = [YOUNGEST, OLD, YOUNG, OLD, YOUNG]
