@@ -371,8 +371,8 @@ export class RaftDriver implements Quorum {
   }
 
   /**
-   * Discards this node's log because it conflicts with the leader's. The listener gets an empty snapshot. Does nothing if that leader is
-   * lost meanwhile.
+   * Discards this node's log because it conflicts with the leader's. The listener gets an empty snapshot. Does nothing unless the
+   * present leader demands it.
    * @param prepare  called with the stored log before it is discarded
    */
   async giveUpHistory(prepare: (log: Pick<LoadedLog, 'snapshot' | 'batches'>) => Promise<void>): Promise<void> {

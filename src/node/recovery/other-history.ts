@@ -92,6 +92,7 @@ export class HistoryKeeper {
       this.#env.clock.turn(() => lifetime.giveUp(new RestartNeeded(text)))
     } else {
       this.#phase = 'yielding'
+      this.#rivalId = -1
       quorum
         .giveUpHistory(log => this.#note(other, log))
         .then(

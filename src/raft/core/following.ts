@@ -86,7 +86,7 @@ export function onFetchResponse(step: Step, response: FetchResponse): void {
   for (const entry of response.acknowledged ?? []) noteAcknowledged(state, entry)
   if (!isCurrent) return
   noteResponse(step)
-  if (response.diverging === null) state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, isSame: true }
+  if (response.diverging === null) state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, result: 'same' }
   if (response.snapshot !== null) startReceiving(state, response.snapshot)
   else if (response.diverging !== null) truncateDiverged(step, response.diverging)
   else {
@@ -100,7 +100,8 @@ export function onFetchResponse(step: Step, response: FetchResponse): void {
 /** Discards this node's log because it conflicts with the leader's. The node then fetches the leader's log from the beginning. */
 export function giveUpHistory(step: Step, voters: readonly Voter[]): void {
   const { state } = step
-  if (isLeadersHistory(state) !== false) return
+  // The leader may have changed since the demand, and its successor may not have decided yet.
+  if (isLeadersHistory(state) !== false || state.history.compared!.result !== 'must yield') return
   state.acknowledged.clear()
   state.lostOffset = 0
   Object.assign(state.history, { storedOffset: 0, usedOffset: 0, yieldedEpoch: state.epoch, compared: undefined })
@@ -125,7 +126,7 @@ function meetOtherHistory(step: Step, other: Omit<OtherHistory, 'nodeId'>): void
   const { state, now, effects } = step
   noteResponse(step)
   state.follower.nextRequestAt = now + SEARCH_MS
-  state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, isSame: false }
+  state.history.compared = { epoch: state.epoch, leaderId: state.leaderId, result: other.mustYield ? 'must yield' : 'conflict' }
   effects.push({ type: 'metOtherHistory', nodeId: state.leaderId, ...other })
 }
 

@@ -79,8 +79,8 @@ export interface HistoryState {
   usedOffset: number
   /** The epoch in which this node last discarded its log to copy the leader's; 0 if it never did. */
   yieldedEpoch: number
-  /** Whether this node's history matched the leader's at the last check, and which leader and epoch that was. */
-  compared: { readonly epoch: number; readonly leaderId: number; readonly isSame: boolean } | undefined
+  /** The result of the last comparison with a leader's history, and which leader and epoch that was. */
+  compared: { readonly epoch: number; readonly leaderId: number; readonly result: 'same' | 'conflict' | 'must yield' } | undefined
 }
 
 /** Tells a follower that its history of the log conflicts with the leader's. */
@@ -147,7 +147,7 @@ export function epochsOfSnapshot(
 
 /** True if the epochs of this node's log match those of the leader's log, false if they conflict; undefined until they are compared. */
 export function isLeadersHistory({ history: { compared }, epoch, leaderId }: RaftState): boolean | undefined {
-  return compared?.epoch === epoch && compared.leaderId === leaderId ? compared.isSame : undefined
+  return compared?.epoch === epoch && compared.leaderId === leaderId ? compared.result === 'same' : undefined
 }
 
 /**
