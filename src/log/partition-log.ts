@@ -237,9 +237,9 @@ export class PartitionLog {
     return reachedEpochOf(this.#log)
   }
 
-  /** True while `reachEpoch` waits for the disk. */
-  get isStoringEpoch(): boolean {
-    return this.#log.shared.reachedEpochs.isWriting(this.#log)
+  /** True while the reached epoch or a change of the leader epochs, as by a truncation, waits for the disk. */
+  get isStoringEpochs(): boolean {
+    return this.#log.epochWrites.count > 0 || this.#log.shared.reachedEpochs.isWriting(this.#log)
   }
 
   /** Stores that the records below `startOffset` are all that this epoch began with. If they are ackable, it resolves when that is durable. */

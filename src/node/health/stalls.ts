@@ -123,9 +123,9 @@ function awaitsCommit({ leader }: LocalReplica): boolean {
   return leader !== undefined && (leader.highWatermark < leader.logEndOffset || leader.isr.length < leader.effectiveMinIsr)
 }
 
-/** Flushed records of an earlier leader epoch still wait until the log has stored the present one. */
-function awaitsDisk({ log, highWatermark }: LocalReplica): boolean {
-  return log.ackableOffset < log.logEndOffset || (highWatermark < log.logEndOffset && log.isStoringEpoch)
+/** After a failover, a replica whose records are all flushed still acknowledges nothing until it has stored its leader epochs. */
+function awaitsDisk({ log }: LocalReplica): boolean {
+  return log.ackableOffset < log.logEndOffset || log.isStoringEpochs
 }
 
 /** Followers cannot have a record that the leader's disk has not taken. */
