@@ -41,7 +41,7 @@ export const OVERTAKEN = new CloseConnection('a transactional request arrived af
 
 /** The youngest connections that have carried requests of one transactional id. */
 interface Youngest {
-  /** One for each kind and producer id. The one that was noted last comes last. */
+  /** One for each kind and producer id. The one that was used last comes last. */
   producers: readonly ProducerConnection[]
   initialization?: {
     readonly connectionId: number
@@ -84,7 +84,7 @@ export class ConnectionOrder {
     if (last !== undefined) {
       // The coordinator refuses a fenced producer, which must not take the place of its successor here.
       if (producerEpoch < last.producerEpoch) return false
-      if (producerEpoch === last.producerEpoch && id <= last.connectionId) return id < last.connectionId
+      if (producerEpoch === last.producerEpoch && id < last.connectionId) return true
     }
     const noted = { kind, producerId, producerEpoch, connectionId: id }
     youngest.producers = [...before.filter(each => each !== last), noted].slice(-MAX_PRODUCERS)

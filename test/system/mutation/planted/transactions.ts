@@ -58,8 +58,8 @@ export const TRANSACTIONS: readonly Mutant[] = [
   {
     name: 'a request that its repetition has overtaken is carried out',
     file: 'src/broker/transactions/connection-order.ts',
-    text: 'return id < last.connectionId',
-    replacement: 'return false',
+    text: 'id < last.connectionId) return true',
+    replacement: 'id < last.connectionId) return false',
     caughtBy: 'cluster seeds',
   },
   {
