@@ -312,14 +312,16 @@ export class Copier {
     }
     const { config, removals } = led.replica.log
     const expiry = { removedTo: removals.endOffset, deleteRetentionMs: config.deleteRetentionMs }
-    if (config.cleanupPolicy.includes('compact') && isWorthCopyingAnew(archived, log, nowMs, expiry))
+    const maxTails = Math.max(LEAST_TAILS, Math.min(MOST_TAILS, COUNTS.archiveTails.size / this.#led.size))
+    const due = nextReplacement(archived, log, { highWatermark, nowMs, maxTails })
+    // A busy log may be worth copying anew after each pass. Its new segments and tails must not wait for ever.
+    if (due === undefined && config.cleanupPolicy.includes('compact') && isWorthCopyingAnew(archived, log, nowMs, expiry))
       led.copiedAnewTo ??= archived.logStartOffset
     const from = Math.max(led.copiedAnewTo ?? Number.POSITIVE_INFINITY, archived.logStartOffset)
     const anew = from < segmentsEndOf(archived) ? closedSegmentFrom(log, from, highWatermark) : undefined
     if (anew !== undefined) return anew
     led.copiedAnewTo = undefined
-    const maxTails = Math.max(LEAST_TAILS, Math.min(MOST_TAILS, COUNTS.archiveTails.size / this.#led.size))
-    return nextReplacement(archived, log, { highWatermark, nowMs, maxTails })
+    return due
   }
 
   async #upload(upload: Upload): Promise<void> {

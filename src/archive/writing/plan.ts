@@ -166,7 +166,7 @@ export function isWorthCopyingAnew(archived: ArchivedPartition, log: LedLog, now
 /**
  * Returns whether a copy may lack a tombstone or a marker, while an older copy has the records that it ends. Both must hold for that:
  * - The copy was made `deleteRetentionMs` or more after its records were written, which was after those of the copy before it.
- * - It was made that long after another copy. So a log that was just copied anew is not copied again.
+ * - It was made that long after another copy. So a log that was copied anew within that time is not copied again.
  *
  * Example, with one day: a slow store takes a segment each hour, and is two days behind. A copy of Friday has Wednesday's records
  * without their tombstones, and a copy of Monday has the deleted values.
