@@ -80,7 +80,8 @@ function losses(evidence: ScriptEvidence): Finding[] {
     if (isInLeaderLog) {
       // A transaction that hangs has its own finding.
       if (record.offset! >= evidence.reads[record.partition]![0]!.lastStableOffset) return []
-      const excuse = (record.transaction && evidence.transactionLimit) ?? markerLimit(evidence, record.partition)
+      const excuse =
+        (record.transaction && evidence.transactionLimit) ?? (isCompacted ? markerLimit(evidence, record.partition) : undefined)
       return [{ what: 'a stored record is not delivered', detail, limit: excuse }]
     }
     const lost = {
@@ -131,7 +132,9 @@ function differences(evidence: ScriptEvidence): Finding[] {
         .filter(record => !shown(other).some(({ offset, timestamp }) => offset === record.offset && timestamp === record.timestamp))
         .map(record => {
           const detail = `node ${one.nodeId} delivers ${describe({ ...record, partition })}, and node ${other.nodeId} does not`
-          return { what, detail, limit: displacedLimit(evidence, { ...record, partition }) ?? limit }
+          const sent = evidence.sent.find(each => each.partition === partition && each.timestamp === record.timestamp)
+          const wasCompacted = limit !== undefined && sent !== undefined && evidence.whereaboutsOf({ ...sent, ...record }).isCompacted
+          return { what, detail, limit: displacedLimit(evidence, { ...record, partition }) ?? (wasCompacted ? limit : undefined) }
         })
     return followers.flatMap(follower => {
       const detail = `partition ${partition} is stable up to ${follower.lastStableOffset} on node ${follower.nodeId}, unlike on its leader`

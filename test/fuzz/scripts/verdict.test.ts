@@ -19,6 +19,8 @@ interface Case extends Partial<Whereabouts>, Partial<Pick<ScriptEvidence, 'isCom
   /** Default: as the leader. */
   readonly follower?: readonly SentRecord[]
   readonly lastStableOffset?: number
+  /** True if compaction has removed the records from a replica. */
+  readonly wasRemoved?: boolean
 }
 
 function findingsOf({
@@ -29,6 +31,7 @@ function findingsOf({
   isCompacted = false,
   transactionLimit,
   lostMarkerIn = [],
+  wasRemoved = false,
   ...where
 }: Case): string[] {
   const reads = [leader, follower].map((records, i) => {
@@ -38,7 +41,7 @@ function findingsOf({
     isInLeaderLog: false,
     isSetAside: true,
     wasKnown: true,
-    isCompacted: false,
+    isCompacted: wasRemoved,
     isSkipped: false,
     limit: undefined,
     ...where,
@@ -98,11 +101,20 @@ describe('the verdict', () => {
     ['a plain record beside a lost marker', { sent: [first], leader: [], transactionLimit: 'late' }, [LOST]],
     [
       'compacted replicas that differ after a lost marker',
-      { isCompacted: true, sent: aborted, leader: [], follower: aborted, lostMarkerIn: [0] },
+      { isCompacted: true, sent: aborted, leader: [], follower: aborted, lostMarkerIn: [0], wasRemoved: true },
       ['allowed: lostMarker'],
     ],
+    [
+      'the same in a record that compaction has kept',
+      { isCompacted: true, sent: aborted, leader: [], follower: aborted, lostMarkerIn: [0] },
+      [DIFFERENT],
+    ],
     ['the same without compaction', { sent: aborted, leader: [], follower: aborted, lostMarkerIn: [0] }, [DIFFERENT]],
-    ['the same in another partition', { isCompacted: true, sent: aborted, leader: [], follower: aborted, lostMarkerIn: [1] }, [DIFFERENT]],
+    [
+      'the same in another partition',
+      { isCompacted: true, sent: aborted, leader: [], follower: aborted, lostMarkerIn: [1], wasRemoved: true },
+      [DIFFERENT],
+    ],
   ])('names %s', (_, evidence, expected) => expect(findingsOf(evidence)).toEqual(expected))
 })
 
