@@ -22,7 +22,7 @@ const INVARIANTS = Object.entries<(state: RaftState) => boolean>({
   'the log has all entries that were stored as committed': s => s.history.storedOffset <= s.log.endOffset,
 
   'the last voter set is in force': s => s.voters === s.voterSets.at(-1)!.voters,
-  'a voter is in one of the voter sets': s => s.isVoter === s.voterSets.some(({ voters }) => isVoter(voters, s)),
+  'a voter is needed, or in one of the voter sets': s => s.isVoter === (s.isNeeded || s.voterSets.some(({ voters }) => isVoter(voters, s))),
   'a node is an observer or a voter': s => (s.role === 'observer') !== s.isVoter,
 
   'a voter knows a leader if it leads or follows': s =>

@@ -64,14 +64,20 @@ export function votersAt({ voterSets }: Pick<RaftState, 'voterSets'>, endOffset:
   return (voterSets.findLast(({ offset }) => offset < endOffset) ?? voterSets[0]!).voters
 }
 
+/** The value of `RaftState.isVoter`. */
+export function isElectable(state: RaftState): boolean {
+  return state.isNeeded || state.voterSets.some(({ voters }) => isVoter(voters, state))
+}
+
 /**
- * Drops the voter sets before the last committed one, since no truncation can bring them back. A follower whose removal is now committed
- * becomes an observer.
+ * Call it after each commit. Drops the voter sets before the last committed one, since no truncation can bring them back. A follower that
+ * is in none of the others becomes an observer.
  */
 export function forgetOldSets(state: RaftState): void {
   const first = state.voterSets.findLastIndex(({ offset }) => offset < state.highWatermark)
-  if (first <= 0) return
+  if (first <= 0 && !state.isNeeded) return
   state.voterSets.splice(0, first)
-  state.isVoter = state.voterSets.some(({ voters }) => isVoter(voters, state))
+  state.isNeeded = false
+  state.isVoter = isElectable(state)
   if (!state.isVoter && state.role === 'follower') state.role = 'observer'
 }

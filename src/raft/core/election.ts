@@ -94,7 +94,23 @@ export function onPreVote(step: Step, request: PreVote): void {
   const granted = isEligible && isLogAcceptable && !prefersAnother(step, from)
   send(step, from, { type: 'preVoteAnswer', granted, leaderId: state.leaderId, ...(isVoteUnderWay(step) && { isVoting: true }) })
   if (granted) endRoundForLowerId(step, from)
-  else if (isEligible) startOwnRoundNow(step)
+  else if (isEligible && state.isVoter) startOwnRoundNow(step)
+  else if (isEligible && !isLogAcceptable) becomeNeeded(step)
+}
+
+/**
+ * An observer without a leader has refused the log of a candidate that counts it as a voter. It then stands for election itself, and leads
+ * like a removed voter until it has committed an entry. In Kafka, an observer never does.
+ *
+ * Example: the voters are 1, 2 and 3. Leader 1 appends a set that adds 4, and is cut off before any node has it. Leader 2 then appends
+ * entries that only 4 gets, and is lost. Node 1 needs three of four votes, and 4 refuses its older log. Node 3 has the shortest log. Only
+ * node 4 can win, by the votes of 1 and 3.
+ */
+function becomeNeeded(step: Step): void {
+  const { state, now } = step
+  state.isNeeded = state.isVoter = true
+  loseLeader(state)
+  state.election.dueAt = now + electionWait(step)
 }
 
 export function onPreVoteResponse(step: Step, { from, epoch, granted, leaderId, isVoting = false }: PreVoteResponse): void {

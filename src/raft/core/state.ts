@@ -19,9 +19,11 @@ export interface RaftState {
   voters: readonly Voter[]
   /**
    * True if this node (id and directory) is in any set of `voterSets`. A removed voter stays electable until its removal is committed,
-   * because it may be the only node whose log is new enough to win (Raft thesis §4.2.2).
+   * because it may be the only node whose log is new enough to win (Raft thesis §4.2.2). Also true with `isNeeded`.
    */
   isVoter: boolean
+  /** True if this node is in no voter set, but may be the only one that can win an election (election.ts). Until the next commit. */
+  isNeeded: boolean
   /** The last committed voter set, followed by the uncommitted ones in log order. */
   voterSets: VoterSet[]
   readonly fetchTimeoutMs: number
@@ -221,6 +223,7 @@ export function createRaft(o: RaftOptions): RaftState {
     directoryId: o.directoryId,
     voters,
     isVoter: votes,
+    isNeeded: false,
     voterSets,
     fetchTimeoutMs: o.fetchTimeoutMs,
     electionTimeoutMs: o.electionTimeoutMs,

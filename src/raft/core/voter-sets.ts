@@ -1,7 +1,7 @@
 // Keeps the voter sets in step with the log, and adapts the role of this node to a new set.
 import { assert } from '../../util/assert.ts'
 import { readVoters } from '../voter-entry.ts'
-import { isOnlyVoter, isVoter, type VoterSet } from '../voters.ts'
+import { isElectable, isOnlyVoter, isVoter, type VoterSet } from '../voters.ts'
 import { announceEveryMs, progressOf } from './replica-progress.ts'
 import type { Step } from './state.ts'
 
@@ -43,7 +43,7 @@ export function restartVoters(step: Step, firstChunk: Uint8Array | undefined): v
 function adopt(step: Step): void {
   const { state } = step
   state.voters = state.voterSets.at(-1)!.voters
-  state.isVoter = state.voterSets.some(({ voters }) => isVoter(voters, state))
+  state.isVoter = isElectable(state)
   if (state.role === 'leader') {
     lead(step)
     return

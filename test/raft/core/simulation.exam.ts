@@ -29,6 +29,7 @@ describe('a simulated quorum', () => {
     ['the leader before the stalled one is needed, because a voter has lost its disk', 7_820_512],
     ['a removed voter saves its vote long after it has lost the elected leader', 1_525_798_830],
     ['the leader with the winning history crashes before it has flushed an entry of its epoch', 1_923_915_250],
+    ['only an observer has the entries of a lost leader, and the best voter counts it as a voter', 1_265_545_688],
   ])('recovers although %s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })
