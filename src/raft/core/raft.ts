@@ -191,8 +191,11 @@ function receive(at: Step, message: RaftMessage): void {
   const { state } = at
   const { from, directoryId, epoch } = message
   if (message.to !== state.nodeId || (from === state.nodeId && directoryId === state.directoryId)) return
-  state.gone.delete(from)
   const isFromVoter = isVoter(state.voters, { nodeId: from, directoryId })
+  const hasOtherDisk = !isFromVoter && state.voters.some(({ nodeId }) => nodeId === from)
+  // Such a node runs, but no election can count on its vote.
+  if (hasOtherDisk && !isSentByLeader(message)) state.gone.add(from)
+  else state.gone.delete(from)
   state.publicEpoch = Math.max(state.publicEpoch, epoch)
   // Adopt a higher epoch from any sender, even an unknown voter. Pre-votes keep a single node from raising the epoch on its own.
   if (epoch > state.epoch) enterEpoch(at, epoch)
@@ -212,7 +215,7 @@ function receive(at: Step, message: RaftMessage): void {
     case 'voteAnswer':
       // Ignore responses from non-voters. The exception is a voter that came back with a new disk, and so is no longer a voter: its refusal
       // counts, because it shows that this vote will never come.
-      if (!isFromVoter && (message.granted || !state.voters.some(({ nodeId }) => nodeId === from))) return
+      if (!isFromVoter && (message.granted || !hasOtherDisk)) return
       return void (message.type === 'voteAnswer' ? onVoteResponse(at, message) : onPreVoteResponse(at, message))
     default:
       receiveOther(at, message)

@@ -52,7 +52,7 @@ export interface RaftState {
   readonly lateness: Lateness
   /** Until this time, timeouts are longer because the nodes are busy with a large metadata change (large-changes.ts). */
   largeChangeUntil: number
-  /** Nodes whose address refused a connection and that have sent nothing since. */
+  /** Nodes whose address refused a connection and that have sent nothing since, and voters whose node has come back with another disk. */
   readonly gone: Set<number>
 
   /** For each voter, the highest committed offset that it is known to have flushed. The key is `id/directory` (acknowledged.ts). */

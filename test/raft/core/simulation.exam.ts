@@ -30,6 +30,8 @@ describe('a simulated quorum', () => {
     ['a removed voter saves its vote long after it has lost the elected leader', 1_525_798_830],
     ['the leader with the winning history crashes before it has flushed an entry of its epoch', 1_923_915_250],
     ['only an observer has the entries of a lost leader, and the best voter counts it as a voter', 1_265_545_688],
+    ['a voter saves its vote slowly, and only the former leader can win, because two disks were replaced', 1_265_550_372],
+    ['the same after one of these voters was removed', 1_265_552_630],
   ])('recovers although %s', (_, seed) => {
     expect(simulateRaft(seed).failure).toBeUndefined()
   })
