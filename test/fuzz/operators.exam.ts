@@ -32,3 +32,7 @@ test('a cluster is restored after its store has kept half of the copy of an expi
 test("objects that were missing under an empty mount point do not count as damaged once the cluster's archive is back", async () => {
   expect((await simulateTiered(229275721)).failure).toBeUndefined()
 })
+
+test('a broker becomes the writer of the archive although many attempts have left their writer epochs, and reads fail', async () => {
+  expect((await simulateArchive(1759255005)).failure).toBeUndefined()
+})

@@ -1,10 +1,14 @@
 // A writer epoch is an object that says which cluster may write to an archive, and with which key. The highest one counts. It is never
 // encrypted, so that a reader can say which key it lacks.
+import { EnvError } from '../../env/env.ts'
 import { listAll, type ObjectStore } from '../../env/objects.ts'
 import type { Packable } from '../../util/pack.ts'
 import type { Uuid } from '../../util/uuid.ts'
 import { encodeEnvelope, exists, readEnvelope, unlessLost } from './envelope.ts'
 import { COPIES, copyName, parseWriterEpochName, WRITER_EPOCHS, writerEpochName } from './names.ts'
+
+/** The attempts to read one writer epoch of a long row. */
+const MOST_READS = 4
 
 export interface WriterEpoch {
   readonly epoch: number
@@ -62,9 +66,23 @@ export async function isEpochTaken(plain: ObjectStore, epoch: number): Promise<b
 
 /** Returns whether a writer epoch between these two has handed the archive over. */
 export async function isHandedOver(plain: ObjectStore, afterEpoch: number, beforeEpoch: number): Promise<boolean> {
-  for (let epoch = afterEpoch + 1; epoch < beforeEpoch; epoch++)
-    if ((await unlessLost(readWriterEpoch(plain, epoch)))?.broker === null) return true
+  for (let epoch = afterEpoch + 1; epoch < beforeEpoch; epoch++) if ((await readRetrying(plain, epoch))?.broker === null) return true
   return false
+}
+
+/**
+ * Each failed attempt to become the writer leaves a writer epoch, which the next attempt must read. If one failed read ended an attempt, a
+ * store that fails some reads would make each one less likely to succeed, until none does.
+ * @returns undefined if the writer epoch is lost
+ */
+async function readRetrying(plain: ObjectStore, epoch: number): Promise<WriterEpoch | undefined> {
+  for (let count = 1; ; count++) {
+    try {
+      return await unlessLost(readWriterEpoch(plain, epoch))
+    } catch (error) {
+      if (count === MOST_READS || !(error instanceof EnvError)) throw error
+    }
+  }
 }
 
 /**
