@@ -27,7 +27,7 @@ import type { AppendTimes } from './append-times.ts'
 import { decodeAcks } from './follower/acks.ts'
 import { FollowedLeaders } from './follower/followed-leaders.ts'
 import { HighWatermarks } from './high-watermarks.ts'
-import { hasWon, isElectedUncleanly } from './leader/best-log.ts'
+import { hasWon, isElectedUncleanly, isLastResort } from './leader/best-log.ts'
 import { COMPARISON_MS } from './leader/comparison.ts'
 import { FollowerFetches, type FollowerResponse } from './leader/follower-fetches.ts'
 import { IsrProposals } from './leader/isr-proposals.ts'
@@ -507,6 +507,7 @@ export class Replicas implements Lease {
     const { nodeId } = this.#options
     if (partition.leader !== nodeId && partition.leader !== -1) slot.isUnclean = false
     else slot.isUnclean ||= previous !== undefined && isElectedUncleanly(nodeId, previous, partition)
+    if (isLastResort(nodeId, partition)) slot.replica?.takeover.beginDoubt()
     // Before the registration, the report that has won came from an earlier process.
     if (previous !== undefined && this.#brokerEpoch !== -1 && hasWon(nodeId, previous, partition)) slot.replica?.takeover.endDoubt()
     this.#want(slot, partition)

@@ -81,6 +81,11 @@ export function isElectedUncleanly(brokerId: number, before: PartitionImage, { l
   return leader === brokerId && isr.length + elr.length === 1 && !isHolder(brokerId, before) && !before.lastKnownElr.includes(brokerId)
 }
 
+/** True if the broker may lack committed records, and will still be elected when no holder is left. */
+export function isLastResort(brokerId: number, state: PartitionImage): boolean {
+  return state.lastKnownElr.includes(brokerId) && !isHolder(brokerId, state)
+}
+
 /** True if the broker was no holder, and has won a comparison. Only that handover adds a replica from outside the ISR to the ELR. */
 export function hasWon(brokerId: number, before: PartitionImage, { elr, partitionEpoch }: PartitionImage): boolean {
   return !isHolder(brokerId, before) && elr.includes(brokerId) && partitionEpoch === before.partitionEpoch + 1

@@ -22,7 +22,10 @@ export class Takeover {
     this.#isDoubted = o.isDoubted
   }
 
-  /** Set by a restart, by damage and by an unclean election. Cleared by catching up, or by winning a comparison. */
+  /**
+   * Set by a restart, by damage, by an unclean election, and when the leader was found to lack committed records. Cleared by catching up,
+   * or by winning a comparison.
+   */
   get isDoubted(): boolean {
     return this.#isDoubted
   }
@@ -52,6 +55,10 @@ export class Takeover {
   cancel(): void {
     this.#comparison?.cancel()
     this.#comparison = undefined
+  }
+
+  beginDoubt(): void {
+    this.#isDoubted = true
   }
 
   endDoubt(): void {

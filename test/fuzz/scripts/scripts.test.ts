@@ -53,6 +53,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
       'an old copy leads, and cannot take the records of another history',
       'together minIsr=3 seed=1465608270: write +0; copy 3 @10; torn 1; kill 3; kill 2; restore 3; start 1; start 3',
     ],
+    [
+      'a leader that was found to lack records is elected again as the last known one',
+      'together: copy 1; write; kill 2; kill 1; kill 3; restore 1; start 2; start 1; start 3 @5; copy 3 +100; kill 3; restore 3',
+    ],
     ['a disk hangs while only a read of an index waits for it', 'apart compact=1: compact; kill 1; start 1; hang 1'],
     ['one voter has a new disk, and the disk of another hangs', 'together: write; kill 1; kill 3; wipe 3; start 3; start 1; hang 1'],
     [
