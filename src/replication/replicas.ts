@@ -14,6 +14,7 @@ import type { KeptPartitions } from '../metadata/controller/leadership/depositio
 import type { ClosedLeader, RuinedReplica } from '../metadata/decide/brokers.ts'
 import { isIndispensable, presence } from '../metadata/decide/partitions.ts'
 import {
+  type BrokerImage,
   type ImageChange,
   isDemoted,
   type MetadataImage,
@@ -123,7 +124,8 @@ export class Replicas implements Lease {
   readonly #highWatermarks: HighWatermarks
   /** This broker's epoch; -1 until it has registered. */
   #brokerEpoch = -1
-  #registeredAtMs = 0
+  /** The time at which this broker last registered, or was unfenced. */
+  #returnedAtMs = 0
   #lastLeaseMs = Number.NEGATIVE_INFINITY
   #leaseWatch: Timer | undefined
   #isOutdated = false
@@ -208,7 +210,7 @@ export class Replicas implements Lease {
     for (const change of changes) {
       switch (change.type) {
         case 'brokerChanged':
-          if (change.broker?.incarnationId === this.#options.incarnationId) this.#registered(change.broker.brokerEpoch)
+          if (change.broker?.incarnationId === this.#options.incarnationId) this.#registered(change.broker, change.previous)
           else this.#brokerChanged(change.brokerId)
           break
         case 'partitionChanged':
@@ -383,11 +385,11 @@ export class Replicas implements Lease {
     return state.replicas.map(brokerId => this.#brokerState(brokerId, state))
   }
 
-  /** Called when this broker's registration is committed. Its replicas can now follow, and can lead after a new election. */
-  #registered(brokerEpoch: number): void {
+  /** Called when this broker's registration is committed, or changes. Its replicas can now follow, and can lead after a new election. */
+  #registered({ brokerEpoch }: BrokerImage, previous: BrokerImage | undefined): void {
+    if (previous?.brokerEpoch !== brokerEpoch || previous.fenced) this.#returnedAtMs = this.#env.clock.now()
     if (this.#brokerEpoch === brokerEpoch) return
     this.#brokerEpoch = brokerEpoch
-    this.#registeredAtMs = this.#env.clock.now()
     for (const slot of this.#allSlots()) this.#step(slot, { type: 'registered', brokerEpoch })
   }
 
@@ -683,9 +685,9 @@ export class Replicas implements Lease {
   /** If this broker was already the leader, waiting produce requests stay parked and are acknowledged under the new epoch. */
   #lead(slot: Slot, state: PartitionImage): void {
     const replica = slot.replica!
-    // When a whole cluster starts, an automatic unclean election takes the first broker that runs. The others may be about to start.
-    const isStarting = this.#env.clock.now() < this.#registeredAtMs + COMPARISON_MS
-    const unclean = slot.isUnclean ? { awaitsAbsent: isStarting && this.#settingsOf(slot.topic).electsUncleanly === true } : undefined
+    // After a start of the cluster or a cut link, an automatic unclean election takes the first broker that is back. Others may follow.
+    const isJustBack = this.#env.clock.now() < this.#returnedAtMs + COMPARISON_MS
+    const unclean = slot.isUnclean ? { awaitsAbsent: isJustBack && this.#settingsOf(slot.topic).electsUncleanly === true } : undefined
     slot.isUnclean = false
     replica.lead({
       brokerId: this.#options.nodeId,

@@ -57,6 +57,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
       'a leader that was found to lack records is elected again as the last known one',
       'together: copy 1; write; kill 2; kill 1; kill 3; restore 1; start 2; start 1; start 3 @5; copy 3 +100; kill 3; restore 3',
     ],
+    [
+      'a controller that was cut off unfences an empty replica first, and unclean elections are allowed',
+      'apart unclean=1 seed=1821714068: isolate 2 @20; remove 3 @4; write @2; isolate 4 +0; write; write; write; write',
+    ],
     ['a disk hangs while only a read of an index waits for it', 'apart compact=1: compact; kill 1; start 1; hang 1'],
     ['one voter has a new disk, and the disk of another hangs', 'together: write; kill 1; kill 3; wipe 3; start 3; start 1; hang 1'],
     [
