@@ -64,7 +64,9 @@ export function decideLeader(reports: Reports): Outcome {
   if (heardHolders.length === 0 && awaitedIds.length > 0 && !isLate) return { awaitedIds }
 
   const rivals = (heardHolders.length > 0 ? heardHolders : heard).map(id => ({ ...others.get(id)!, id }))
-  const logs = [{ ...own, id: state.leader }, ...rivals.filter(report => hasCommitted(report, own, reports.highWatermark))]
+  const reported = [{ ...own, id: state.leader }, ...rivals.filter(report => hasCommitted(report, own, reports.highWatermark))]
+  // An old copy that has served has stored its epoch too, which then wrongly says that it has all earlier records.
+  const logs = reported.map(log => (reported.some(other => hasCommittedMore(other, log)) ? { ...log, reachedEpoch: -1 } : log))
   // A log that retention has emptied may know no epoch. The logs that end before it would reuse its offsets.
   const leastOffset = Math.max(0, ...logs.filter(isEmptied).map(({ fetchOffset }) => fetchOffset))
   const best = logs.filter(({ fetchOffset }) => fetchOffset >= leastOffset).reduce((a, b) => (isLater(b, a) ? b : a))
@@ -116,6 +118,11 @@ function contains(a: LogReport, b: LogReport): boolean {
 function hasCommitted(a: LogReport, b: LogReport, endOffset: number): boolean {
   const [ofA, ofB] = [epochAt(a, endOffset - 1), epochAt(b, endOffset - 1)]
   return a.fetchOffset >= endOffset && (ofA === undefined || ofB === undefined || ofA === ofB)
+}
+
+/** True if `a` has the records that `b` knows as committed, and `b` lacks one that `a` knows so. */
+function hasCommittedMore(a: LogReport, b: LogReport): boolean {
+  return hasCommitted(a, b, b.committedOffset) && !hasCommitted(b, a, a.committedOffset)
 }
 
 /** Undefined if the report's epochs begin later. */

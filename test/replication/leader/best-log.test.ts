@@ -41,6 +41,11 @@ test.each([
   ['an emptied log that knows no epoch', ['44', '...'], 2],
   ['a longer log of an earlier epoch, while it is emptied', ['...+5', '11111'], 1],
   ['a shortened log that it contains, and a complete one of that epoch', ['12', '1+3', '13'], 3],
+  ['committed records that its later epoch lacks', ['1|+3', '11|'], 2],
+  ['the same in an epoch that it has never seen', ['1|+3', '..2|'], 2],
+  ['the same, and a log that has copied it', ['1|+3', '1|+3', '11|'], 3],
+  ['committed records, while it has written in a later epoch', ['1|3', '11|'], 1],
+  ['other committed records than those of a later epoch', ['', '11|+3', '12|'], 2],
   ['no records at all', ['', ''], 1],
 ])('the best log leads if the elected replica meets %s', (_, logs, leaderId) => {
   expect(outcomeOf(logs)).toBe(`${leaderId} leads`)
