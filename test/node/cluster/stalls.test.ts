@@ -277,6 +277,24 @@ test('one long flush for which no write waits moves nothing', () =>
     expect([leaderOf(), flushes.hungMs]).toEqual([ids[0], 0])
   }))
 
+test('a hung write of leader epochs during a truncation counts as a stalled disk, although other flushes end', () =>
+  withScene({ ...SEPARATE, partitions: 2, acks: 1 }, async ({ cluster, ids: [former, ...others], write, pass }) => {
+    const { broker, flushes } = cluster.node(former)
+    const { log } = broker.replicas.all().find(({ partition }) => partition === 1)!
+    await write('single')
+    // No other replica gets the only record of this epoch, so the truncation removes the epoch too.
+    cluster.isolate(former, others)
+    await cluster.kafka.producer({ acks: 1 }).send({ topic: 'orders', partition: 1, value: 'lost' })
+    await cluster.until('another broker leads', () => cluster.partition('orders', 1, former)!.leader !== former)
+    await pass(1000)
+    cluster.heal()
+    await cluster.until('the former leader removes the epoch', () => log.epochs.latestEpoch === -1)
+    cluster.hangDisk(former, { type: 'flush', path: 'meta', count: 1 })
+    for (let second = 0; second < 8; second++) await write('single').then(() => pass(1000))
+    expect(flushes.hungMs).toBe(0)
+    expect((await broker.progress()).stalls.map(({ diskMs }) => diskMs > 5000)).toEqual([true])
+  }))
+
 testSeries([0, 200, 400])('a follower whose disk hangs is dropped when its time is over, and no tick later: %d ms', ms =>
   withScene({}, async ({ cluster, ids, write, pass }) => {
     await pass(5000 + ms)
