@@ -1,6 +1,7 @@
 // The archive is behind for longer than delete.retention.ms, so its segments lack a tombstone or a marker.
 import { expect, test } from 'vitest'
 import { restoreArchive } from '../../../src/archive/restore/restore.ts'
+import { segmentsEndOf } from '../../../src/archive/writing/plan.ts'
 import { HEALTHY_STORE } from '../../../src/env/virtual/objects.ts'
 import { TestCluster } from '../../node/cluster/test-cluster.ts'
 import { ADDRESS, ONE_NODE, withArchive } from '../archived-cluster.ts'
@@ -109,6 +110,30 @@ test('a restore does not bring back a key that was deleted while a slow store co
       const keys = await keysAfterRestore(cluster)
       expect(keys.filter(key => !key.startsWith('filler'))).toEqual(['end'])
       expect(keys).toHaveLength(keyCount + 1)
+    },
+    { ...ONE_NODE, properties },
+  ))
+
+test('new segments are copied before a busy compacted log is copied anew once more', () =>
+  withArchive(
+    async archived => {
+      const { cluster, server } = archived
+      await archived.createTopic('t', { configs: { 'cleanup.policy': 'compact', 'internal.segment.bytes': '2048' } })
+      const producer = cluster.kafka.producer({ idempotent: false })
+      const write = (i: number) => producer.send({ topic: 't', key: `key ${i}`, value: ''.padEnd(1500) })
+      for (let i = 0; i < 30; i++) await write(i)
+      await archived.whole()
+      // A pass over the log takes longer than delete.retention.ms, and compaction removes more keys meanwhile.
+      server.faults = { ...HEALTHY_STORE, latencyMs: [100, 100] }
+      for (let i = 0; i < 35; i++) {
+        await write(30 + i)
+        await producer.send({ topic: 't', key: `key ${i}`, value: null })
+        await archived.sleep(1000)
+      }
+      // The log has grown from 30 to 100 records. With one new segment after each pass, the archived segments would end near 30.
+      const newest = await archived.until('there is a manifest', () => true)
+      expect(segmentsEndOf(archived.partitionOf(newest, 't'))).toBeGreaterThan(40)
+      await producer.close()
     },
     { ...ONE_NODE, properties },
   ))
