@@ -37,6 +37,15 @@ test('a former producer id of the transactional id does not end the protection o
   expect([OLD, YOUNG].map(each => order.isOvertaken('transaction', PRODUCER, each))).toEqual([true, false])
 })
 
+test('a busy producer is not displaced by other producer ids of its transactional id', () => {
+  const order = newOrder()
+  for (let producerId = 100; producerId < 200; producerId++) {
+    order.isOvertaken('transaction', PRODUCER, YOUNG)
+    order.isOvertaken('transaction', { ...PRODUCER, producerId }, YOUNGEST)
+    expect(order.isOvertaken('transaction', PRODUCER, OLD)).toBe(true)
+  }
+})
+
 test('any number of producer ids under one transactional id displace no other transactional id', () => {
   const order = newOrder(5000)
   order.isOvertaken('transaction', PRODUCER, YOUNG)
