@@ -6,6 +6,7 @@ import { listSetAside, readIntact } from '../../../src/log/directory/set-aside-r
 import { readSplit } from '../../../src/node/recovery/other-history.ts'
 import { RestartNeeded, withRestarts } from '../../../src/node/recovery/restarts.ts'
 import { readOrphans } from '../../../src/node/recovery/split-transactions.ts'
+import { whyWaits } from '../../../src/products/operations/state/ask/waiting.ts'
 import { COMPARISON_MS } from '../../../src/replication/leader/comparison.ts'
 import { slowTest, testSeries } from '../../series.ts'
 import { CLIENT_PORT, hostOf, INTERNAL_PORT } from '../cluster/test-cluster.ts'
@@ -384,6 +385,24 @@ test('two voters with different histories elect nobody and say why, until one is
     await shop.started()
     expect(shop.logged(GAVE_UP)).toEqual([1])
     expect(await shop.missing()).toEqual([])
+  }))
+
+test('a node that has yielded no longer names its rival while it waits for a controller', () =>
+  withShop({ nodes: 3 }, async shop => {
+    const { cluster } = shop
+    const reason = () => whyWaits(cluster.clientEnv, { host: hostOf(3), port: CLIENT_PORT })
+    await split(shop)
+    await cluster.stopAll()
+    for (const id of [1, 3]) shop.start(id)
+    await shop.pause(10_000)
+    expect(await reason()).toContain('the metadata log of node 1 has diverged')
+    shop.start(2)
+    await cluster.until('node 3 yields', () => cluster.world.host(hostOf(3)).lines.some(line => line.includes(GAVE_UP)))
+    cluster.isolate(3)
+    await shop.pause(10_000)
+    expect(await reason()).toBe('node 3 waits for a controller; the voters are 1, 2, 3; no response from 1, 2')
+    cluster.heal()
+    await shop.started()
   }))
 
 test('a founder that has emptied its metadata log does not elect itself, neither without its leader nor after a restart', () =>
