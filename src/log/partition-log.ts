@@ -237,9 +237,10 @@ export class PartitionLog {
     return reachedEpochOf(this.#log)
   }
 
-  /** True while the reached epoch or a change of the leader epochs, as by a truncation, waits for the disk. */
-  get isStoringEpochs(): boolean {
-    return this.#log.epochWrites.count > 0 || this.#log.shared.reachedEpochs.isWriting(this.#log)
+  /** True while a truncation, the reached epoch or a change of the leader epochs waits for the disk. */
+  get isChangingHistory(): boolean {
+    const log = this.#log
+    return log.truncationCount > 0 || log.epochWrites.count > 0 || log.shared.reachedEpochs.isWriting(log)
   }
 
   /** Stores that the records below `startOffset` are all that this epoch began with. If they are ackable, it resolves when that is durable. */

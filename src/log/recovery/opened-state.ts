@@ -30,6 +30,7 @@ export function openState(
     refusal: undefined,
     exclusive: Promise.resolve(),
     bytesBeforeTruncation: 0,
+    truncationCount: 0,
     segments,
     logStartOffset: Math.min(state.remoteStartOffset ?? state.localStartOffset, state.localStartOffset),
     localStartOffset: state.localStartOffset,

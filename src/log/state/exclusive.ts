@@ -18,12 +18,14 @@ export function runExclusive<T>(log: LogState, work: () => Promise<T>): Promise<
 /** Like `runExclusive`, but first waits until all queued batches are written, or discarded because the disk is full. */
 export async function runExclusiveAfterWrites<T>(log: LogState, work: () => Promise<T>): Promise<T> {
   if (log.refusal === undefined) await reached(log.writer, undefined)
+  log.truncationCount++
   return runExclusive(log, async () => {
     log.bytesBeforeTruncation = sizeOfLog(log)
     try {
       return await work()
     } finally {
       log.bytesBeforeTruncation = 0
+      log.truncationCount--
     }
   })
 }

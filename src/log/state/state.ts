@@ -45,6 +45,8 @@ export interface LogState {
   exclusive: Promise<unknown>
   /** During a truncation, the size that the log had before it, in bytes. Otherwise 0. */
   bytesBeforeTruncation: number
+  /** The truncations that run, or wait for the lock. */
+  truncationCount: number
 
   /** The local segments, oldest first. Each ends where the next one starts, and the last one is the active segment. */
   segments: Segment[]

@@ -123,9 +123,9 @@ function awaitsCommit({ leader }: LocalReplica): boolean {
   return leader !== undefined && (leader.highWatermark < leader.logEndOffset || leader.isr.length < leader.effectiveMinIsr)
 }
 
-/** After a failover, a replica whose records are all flushed still acknowledges nothing until it has stored its leader epochs. */
+/** After a failover, a replica whose records are all flushed acknowledges nothing until it has truncated and stored its epochs. */
 function awaitsDisk({ log }: LocalReplica): boolean {
-  return log.ackableOffset < log.logEndOffset || log.isStoringEpochs
+  return log.ackableOffset < log.logEndOffset || log.isChangingHistory
 }
 
 /** Followers cannot have a record that the leader's disk has not taken. */

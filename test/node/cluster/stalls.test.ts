@@ -1,6 +1,7 @@
 // Whole nodes whose disks hang or whose links stall, as clients see them. Times are virtual. The rules alone: test/metadata/scenarios.
 import { describe, expect, test } from 'vitest'
 import { sleep } from '../../../src/env/env.ts'
+import type { PartitionLog } from '../../../src/log/partition-log.ts'
 import { series, slowTest, testSeries } from '../../series.ts'
 import { type ClusterOptions, hostOf, type TestCluster, withCluster } from './test-cluster.ts'
 
@@ -277,7 +278,10 @@ test('one long flush for which no write waits moves nothing', () =>
     expect([leaderOf(), flushes.hungMs]).toEqual([ids[0], 0])
   }))
 
-test('a hung write of leader epochs during a truncation counts as a stalled disk, although other flushes end', () =>
+test.each([
+  ['the new end', (log: PartitionLog) => log.logEndOffset === 0],
+  ['the leader epochs', (log: PartitionLog) => log.epochs.latestEpoch === -1],
+])('a hung write of %s during a truncation counts as a stalled disk, although other flushes end', (_, isNext) =>
   withScene({ ...SEPARATE, partitions: 2, acks: 1 }, async ({ cluster, ids: [former, ...others], write, pass }) => {
     const { broker, flushes } = cluster.node(former)
     const { log } = broker.replicas.all().find(({ partition }) => partition === 1)!
@@ -288,12 +292,13 @@ test('a hung write of leader epochs during a truncation counts as a stalled disk
     await cluster.until('another broker leads', () => cluster.partition('orders', 1, former)!.leader !== former)
     await pass(1000)
     cluster.heal()
-    await cluster.until('the former leader removes the epoch', () => log.epochs.latestEpoch === -1)
+    await cluster.until('the former leader is about to make that write', () => isNext(log))
     cluster.hangDisk(former, { type: 'flush', path: 'meta', count: 1 })
     for (let second = 0; second < 8; second++) await write('single').then(() => pass(1000))
     expect(flushes.hungMs).toBe(0)
     expect((await broker.progress()).stalls.map(({ diskMs }) => diskMs > 5000)).toEqual([true])
-  }))
+  }),
+)
 
 testSeries([0, 200, 400])('a follower whose disk hangs is dropped when its time is over, and no tick later: %d ms', ms =>
   withScene({}, async ({ cluster, ids, write, pass }) => {
