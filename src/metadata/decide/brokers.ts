@@ -208,7 +208,7 @@ export function decideRuinReplica(image: MetadataImage, replica: RuinedReplica, 
 function removeReplica(
   image: MetadataImage,
   { topicId, partition }: { readonly topicId: Uuid; readonly partition: number },
-  fault: Pick<PartitionEvent, 'ruined' | 'unfit'>,
+  fault: Pick<PartitionEvent, 'ruined' | 'unfit'> & Partial<Presence>,
   context: DecisionContext,
 ): Decision<ApiError> {
   const topic = image.topicsById.get(topicId)
@@ -260,7 +260,8 @@ export function decideReportOldLeader(image: MetadataImage, report: OldLeader, c
       records: [],
       response: apiError(ELIGIBLE_LEADERS_NOT_AVAILABLE, `No other replica of ${topic.name}-${report.partition} is eligible to lead.`),
     }
-  return removeReplica(image, report, { unfit: before.leader }, context)
+  // An unclean election must not take the same leader, which would go on without comparing logs.
+  return removeReplica(image, report, { ...presence(image, { brokerId: before.leader, serves: false }), unfit: before.leader }, context)
 }
 
 /** A partition that the broker leads, although it cannot open the log. */

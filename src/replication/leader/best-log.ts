@@ -1,10 +1,11 @@
 // The rule for who leads after a restart. The *holders* are the members of the ISR and the ELR. Each had all committed records, but one
 // of them may have come back with an old copy of its data directory, and cannot know that.
 //
-// 1. A replica that has not restarted since it was in sync leads at once. Any other is *doubted*, and compares logs before it serves.
+// 1. A holder that has not restarted since it was in sync leads at once. Any other replica is *doubted*, and first compares logs.
 // 2. It waits for the report of a second holder. If there is none, it waits for all replicas that run, and also for
 //    those that are down if damage has left it alone.
-// 3. The best log leads: the latest epoch (src/log/state/reached-epoch.ts), then the highest end offset.
+// 3. The best log leads: the latest epoch (src/log/state/reached-epoch.ts), then the highest end offset. An epoch without
+//    records does not count for a log that lacks what another one knows as committed.
 // 4. A better log whose broker cannot commit is replaced before this replica has caught up. After MOST_HANDOVERS such rounds it counts
 //    as absent, unless a log knows that this replica lacks committed records, or the partition needs that broker for its minimum ISR.
 //

@@ -62,6 +62,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
       'together: write; copy 1; write; kill 2; kill 1; kill 3; restore 1; start 2; start 1; start 3 @5; copy 3 +100; kill 3; restore 3',
     ],
     [
+      'a follower reports an old copy that leads, and unclean elections are allowed',
+      'apart unclean=1: write; copy 1; write; kill 2; kill 3; kill 1; restore 1; start 1; wait; start 2',
+    ],
+    [
       'a controller that was cut off unfences an empty replica first, and unclean elections are allowed',
       'apart unclean=1 seed=1821714068: isolate 2 @20; remove 3 @4; write @2; isolate 4 +0; write; write; write; write',
     ],
