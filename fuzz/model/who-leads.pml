@@ -1,4 +1,4 @@
-/* A model of the rule in src/replication/leader/comparison.ts, for Spin. `npm run prove -- model` runs it, with each of the bugs below.
+/* A model of the rule in src/replication/leader/best-log.ts, for Spin. `npm run prove -- model` runs it, with each of the bugs below.
  *
  * There are three replicas. Replica 0 may return with an old copy, or without the end of its log, and nothing shows that. Replica 1 may
  * return with damage that it reports. Each disk is harmed once, and only while another replica that has acknowledged the committed records is intact.
@@ -6,7 +6,8 @@
  * The property: a replica that begins to serve has all committed records. The one exception is the manual's: a comparison has reached
  * its time limit, and no intact replica has taken part. The run ends there. Rule 4 of best-log.ts ends such a limit too, and is left out.
  *
- * Left out: the controller's own faults, moves, changes of min.insync.replicas, unclean elections, and liveness.
+ * Left out: the controller's own faults, moves, changes of min.insync.replicas, unclean elections, and liveness. So is all that
+ * follows once an old copy has served: a follower's report of it, and the stored epoch that another log disproves.
  */
 #ifndef MIN_ISR
 #define MIN_ISR 2
