@@ -332,7 +332,9 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord> {
   #timeTransaction(held: Held, { now, wallTime }: Instant): void {
     const { transaction } = held
     const { abortIntervalMs = 1 } = this.#settings()
-    const endMs = transaction?.status === 'Ongoing' ? transaction.startedMs + transaction.timeoutMs : Number.POSITIVE_INFINITY
+    // The clock that gave the start may have been ahead of this one. Kafka then blocks read_committed for the whole difference.
+    const endMs =
+      transaction?.status === 'Ongoing' ? Math.min(transaction.startedMs, wallTime) + transaction.timeoutMs : Number.POSITIVE_INFINITY
     held.timesOutAt = now + Math.ceil(endMs / abortIntervalMs) * abortIntervalMs - wallTime
     this.#time(held)
   }

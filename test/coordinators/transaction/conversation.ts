@@ -8,6 +8,7 @@
 //   commit|abort ID PRODUCER [v5]            EndTxn up to version 4, or from 5 on
 //   marked ID PLACE[=ERROR] …                results of the last try to write the markers
 //   flushed [COUNT]                          all records are durable now, or so many more
+//   clock MS                                 the offset of the wall clock from now on
 //   pass MS · expire · refuse ERROR|NONE · crash · unload · dismiss · show
 // New producer ids are 1000, 1001 …
 import { decide, type TransactionRequest } from '../../../src/coordinators/transaction/decide.ts'
@@ -38,6 +39,7 @@ export class TransactionConversation {
   #highWatermark = 0
   #isSlow = false
   #now = 0
+  #clockOffsetMs = 0
   #refusal = NONE
   #lastToken = 0
   #lastProducerId = 999
@@ -95,6 +97,9 @@ export class TransactionConversation {
         return
       case 'pass':
         this.#pass(Number(id))
+        return
+      case 'clock':
+        this.#clockOffsetMs = Number(id)
         return
       case 'expire':
         this.#perform(this.#shard.expire(this.#at))
@@ -214,7 +219,7 @@ export class TransactionConversation {
   }
 
   get #at() {
-    return { now: this.#now, wallTime: this.#now }
+    return { now: this.#now, wallTime: this.#now + this.#clockOffsetMs }
   }
 }
 
