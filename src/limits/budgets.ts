@@ -65,7 +65,7 @@ export const MEMORY = {
   groupMembers: { size: 128 * MIB, per: 'node', whenUsedUp: 'new members get COORDINATOR_NOT_AVAILABLE, and clients retry' },
   /** The youngest connections of transactional producers, by which late requests are recognised. About 10,000 transactional ids. */
   connectionOrder: {
-    size: 4 * MIB,
+    size: 9 * MIB,
     shrinks: true,
     per: 'node',
     whenUsedUp: 'the ids that have been idle longest are forgotten, and a late request of theirs is carried out as in Kafka',

@@ -7,8 +7,8 @@
 //
 // - Requests are compared only within one kind, because clients use different connections for different kinds. librdkafka has a connection
 //   of its own to the transaction coordinator, and aiokafka sends InitProducerId on another one than the rest.
-// - Each producer id has its own order. A transactional id gets a new one when it has expired, and the process with the old one may still
-//   send requests. Only the coordinator knows which is current.
+// - Each producer id and epoch has its own order. A fenced process may still send requests, and after a restore its epoch can be the
+//   higher one. Only the coordinator knows which is current.
 // - A coordinator repeats its markers too, and they can also come through a third broker. So it numbers its requests. Releases up to 0.6.0
 //   do not, and the order of their connections to the internal listener counts.
 // - Produce needs no such rule: the sequence number of a late batch is in use already.
@@ -41,7 +41,7 @@ export const OVERTAKEN = new CloseConnection('a transactional request arrived af
 
 /** The youngest connections that have carried requests of one transactional id. */
 interface Youngest {
-  /** One for each kind and producer id. The one that was used last comes last. */
+  /** One for each kind, producer id and epoch. The one that was used last comes last. */
   producers: readonly ProducerConnection[]
   initialization?: {
     readonly connectionId: number
@@ -58,7 +58,7 @@ interface ProducerConnection extends Omit<TransactionalRequest, 'transactionalId
 /** Approximate memory of an entry without its transactional id and its producers, and that of each `ProducerConnection`. */
 const BYTES = { entry: 200, producer: 80 }
 /** The limit for `Youngest.producers`, so that a client that may use one transactional id cannot displace all others. */
-const MAX_PRODUCERS = 16
+const MAX_PRODUCERS = 8
 /** Each restart of another broker adds a process. */
 const MAX_COORDINATOR_PROCESSES = 1000
 
@@ -80,12 +80,8 @@ export class ConnectionOrder {
   isOvertaken(kind: RequestKind, { transactionalId, producerId, producerEpoch }: TransactionalRequest, { id }: Connection): boolean {
     const youngest = this.#use(transactionalId)
     const before = youngest.producers
-    const last = before.find(each => each.kind === kind && each.producerId === producerId)
-    if (last !== undefined) {
-      // The coordinator refuses a fenced producer, which must not take the place of its successor here.
-      if (producerEpoch < last.producerEpoch) return false
-      if (producerEpoch === last.producerEpoch && id < last.connectionId) return true
-    }
+    const last = before.find(each => each.kind === kind && each.producerId === producerId && each.producerEpoch === producerEpoch)
+    if (last !== undefined && id < last.connectionId) return true
     const noted = { kind, producerId, producerEpoch, connectionId: id }
     youngest.producers = [...before.filter(each => each !== last), noted].slice(-MAX_PRODUCERS)
     this.#reserve(BYTES.producer * (youngest.producers.length - before.length))

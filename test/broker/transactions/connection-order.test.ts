@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { ConnectionOrder } from '../../../src/broker/transactions/connection-order.ts'
+import { MEMORY } from '../../../src/limits/budgets.ts'
 
 const PRODUCER = { transactionalId: 't', producerId: 7, producerEpoch: 3 }
 const [OLD, YOUNG, YOUNGEST] = [{ id: 1 }, { id: 2 }, { id: 3 }]
@@ -23,17 +24,14 @@ test.each([
   expect(order.isOvertaken(kind, { ...PRODUCER, ...difference }, OLD)).toBe(false)
 })
 
-test('a fenced producer on a younger connection neither disconnects its successor nor ends its protection', () => {
+test.each([
+  ['a fenced epoch', { producerEpoch: 2 }],
+  ['an epoch that a restore has undone', { producerEpoch: 9 }],
+  ['a former producer id', { producerId: 6 }],
+])('a process with %s neither disconnects the present producer nor ends its protection', (_name, difference) => {
   const order = newOrder()
   order.isOvertaken('transaction', PRODUCER, YOUNG)
-  order.isOvertaken('transaction', { ...PRODUCER, producerEpoch: 2 }, YOUNGEST)
-  expect([OLD, YOUNG].map(each => order.isOvertaken('transaction', PRODUCER, each))).toEqual([true, false])
-})
-
-test('a former producer id of the transactional id does not end the protection of the present one', () => {
-  const order = newOrder()
-  order.isOvertaken('transaction', PRODUCER, YOUNG)
-  order.isOvertaken('transaction', { ...PRODUCER, producerId: 6 }, YOUNGEST)
+  order.isOvertaken('transaction', { ...PRODUCER, ...difference }, YOUNGEST)
   expect([OLD, YOUNG].map(each => order.isOvertaken('transaction', PRODUCER, each))).toEqual([true, false])
 })
 
@@ -71,6 +69,16 @@ test('beyond the memory budget, the ids that have been idle longest are forgotte
   const of = (letter: string) => ({ ...PRODUCER, transactionalId: letter.repeat(10_000) })
   for (const letter of 'abac') order.isOvertaken('transaction', of(letter), YOUNG)
   expect([...'acb'].map(letter => order.isOvertaken('transaction', of(letter), OLD))).toEqual([true, true, false])
+})
+
+test('the default budget holds 10,000 transactional ids whose producers get a new epoch with each transaction', () => {
+  const order = newOrder(MEMORY.connectionOrder.size)
+  order.isOvertaken('transaction', PRODUCER, YOUNG)
+  for (let i = 0; i < 10_000; i++) {
+    const transactionalId = String(i).padStart(36, 'x')
+    for (let epoch = 0; epoch < 20; epoch++) order.isOvertaken('transaction', { ...PRODUCER, transactionalId, producerEpoch: epoch }, OLD)
+  }
+  expect(order.isOvertaken('transaction', PRODUCER, OLD)).toBe(true)
 })
 
 test('markers with a number are accepted once and in order, whichever connection carries them', () => {
