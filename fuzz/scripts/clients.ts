@@ -24,6 +24,7 @@ export const TRANSACTION_MS = 15_000
 const LEADER_ONLY = 10
 const ANY_REPLICA = 12
 const MAX_BYTES = 1024 * 1024
+const ALL = -1
 
 export class Clients {
   readonly sent: SentRecord[] = []
@@ -54,17 +55,20 @@ export class Clients {
     })
   }
 
-  /** Sends a record with acks=all to each of the `leaders`, and retries nothing. @returns the partitions that acknowledged it */
-  async write(key: string, { isTombstone } = { isTombstone: false }): Promise<number[]> {
+  /**
+   * Sends a record to each of the `leaders`, and retries nothing.
+   * @returns the partitions that acknowledged it with acks=all. A record with acks=1 may be lost, so it never counts as acknowledged
+   */
+  async write(key: string, { isTombstone = false, acks = ALL } = {}): Promise<number[]> {
     const writes = this.leaders.map(async ({ machine, partition }) => {
       const record = this.#newRecord({ partition, key, isTombstone, transaction: undefined })
       const value = isTombstone ? null : Buffer.from('value')
       const records = encodeBatch({ codec: CODEC_NONE, records: [{ timestamp: record.timestamp, key: Buffer.from(key), value }] })
       const topicData = [{ name: TOPIC, partitionData: [{ index: partition, records }] }]
-      const request = { transactionalId: null, acks: -1, timeoutMs: PRODUCE_MS, topicData }
+      const request = { transactionalId: null, acks, timeoutMs: PRODUCE_MS, topicData }
       const response = await this.#ask(machine, to => to.request(Produce, request, { version: 12, timeoutMs: PRODUCE_MS + REQUEST_MS }))
       const result = response?.responses[0]?.partitionResponses[0]
-      if (result?.errorCode !== NONE) return []
+      if (result?.errorCode !== NONE || acks !== ALL) return []
       this.#acknowledged(record, result.baseOffset)
       return [partition]
     })

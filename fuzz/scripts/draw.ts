@@ -65,6 +65,7 @@ function drawOutages(draft: Draft): void {
   const between = () => {
     if (random.chance(0.4)) draft.work()
     if (random.chance(0.2)) draft.add(random.pick(draft.names))
+    if (random.chance(0.1)) draft.steps.push({ ...draft.step('trickle'), pause: '+0' })
   }
   draft.work()
   for (let rounds = random.chance(0.3) ? 2 : 1; rounds > 0; rounds--) {

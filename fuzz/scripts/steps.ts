@@ -27,6 +27,7 @@ interface StepKind {
 const WAIT_MS = 11_000
 const BLIP_MS = 2000
 const BURST_RECORDS = 6
+const TRICKLE = { writes: 20, pauseMs: 4 }
 const KEYS = ['a', 'b', 'c']
 /** Each write closes a segment. The cleaner needs one pass to find a tombstone, and a later one to remove it. */
 const COMPACTION = { writes: 8, pauseMs: 600 }
@@ -53,6 +54,11 @@ export const STEPS = {
   burst: ofCluster(hasLeader, playing => {
     for (let i = 0; i < BURST_RECORDS; i++) write(playing)
   }),
+  /** Sends records with acks=1 during the next steps. They reach a leader that serves for a moment, or has too few replicas in sync. */
+  trickle: ofCluster(
+    () => true,
+    playing => void trickle(playing),
+  ),
   /** Writes a tombstone for each key of `write`. */
   delete: ofCluster(hasLeader, ({ clients }) => {
     for (const key of KEYS) void clients.write(key, { isTombstone: true })
@@ -168,6 +174,13 @@ export function electUncleanly({ clients, ledger }: Playing): Promise<boolean> {
 
 function write({ clients, cluster }: Playing): void {
   void clients.write(KEYS[Math.floor(clients.sent.length / cluster.setup.partitions) % KEYS.length]!)
+}
+
+async function trickle({ clients, cluster }: Playing): Promise<void> {
+  for (let i = 0; i < TRICKLE.writes; i++) {
+    void clients.write('trickle', { acks: 1 })
+    await cluster.sleep(TRICKLE.pauseMs)
+  }
 }
 
 async function compact({ clients, cluster }: Playing): Promise<void> {
