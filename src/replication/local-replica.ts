@@ -438,11 +438,11 @@ export class LocalReplica implements FetchSource {
 
   /**
    * Called when a broker wants to hand over records that it accepted under a metadata log that conflicts with the cluster's. It fetches
-   * only after this leader has taken those records. So a comparison must not wait for that broker's report.
+   * only after this leader has taken those records. So a comparison must not wait for that broker's report, and asks the other replicas.
    */
   offeredBy(brokerId: number): void {
     const brokerEpoch = this.#leader?.followers.get(brokerId)?.registeredEpoch ?? -1
-    this.takeover.comparison?.heard({ brokerId, brokerEpoch }, { ...NO_REPORT, fetchOffset: 0 })
+    this.takeover.comparison?.heard({ brokerId, brokerEpoch }, { ...NO_REPORT, fetchOffset: 0, isOffer: true })
   }
 
   /** Like `appendRestored`, for batches that another replica hands over. A coordinator on this partition then reloads its state. */

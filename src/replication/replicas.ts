@@ -53,8 +53,8 @@ interface Slot {
   readonly partition: number
   readonly lifecycle: Lifecycle
   replica: LocalReplica | undefined
-  /** True from an unclean election of this replica until its leadership starts. */
-  isUnclean: boolean
+  /** The partition before an unclean election of this replica. Set until its leadership starts. */
+  beforeUnclean: PartitionImage | undefined
   /** Resolves when the pending operations on this partition have finished: opening its log, changing its role, or deleting it. */
   settling: Promise<void> | undefined
 }
@@ -499,7 +499,7 @@ export class Replicas implements Lease {
       partition: state.partition,
       lifecycle: newLifecycle({ nodeId: this.#options.nodeId, brokerEpoch: this.#brokerEpoch, isClosed: this.#closed }),
       replica: undefined,
-      isUnclean: false,
+      beforeUnclean: undefined,
       settling: undefined,
     })
   }
@@ -507,8 +507,8 @@ export class Replicas implements Lease {
   #partitionChanged({ topic, partition, previous }: Extract<ImageChange, { type: 'partitionChanged' }>): void {
     const slot = this.#slotFor(topic, partition)
     const { nodeId } = this.#options
-    if (partition.leader !== nodeId && partition.leader !== -1) slot.isUnclean = false
-    else slot.isUnclean ||= previous !== undefined && isElectedUncleanly(nodeId, previous, partition)
+    if (partition.leader !== nodeId && partition.leader !== -1) slot.beforeUnclean = undefined
+    else if (previous !== undefined && isElectedUncleanly(nodeId, previous, partition)) slot.beforeUnclean ??= previous
     if (isLastResort(nodeId, partition)) slot.replica?.takeover.beginDoubt()
     // Before the registration, the report that has won came from an earlier process.
     if (previous !== undefined && this.#brokerEpoch !== -1 && hasWon(nodeId, previous, partition)) slot.replica?.takeover.endDoubt()
@@ -687,8 +687,9 @@ export class Replicas implements Lease {
     const replica = slot.replica!
     // After a start of the cluster or a cut link, an automatic unclean election takes the first broker that is back. Others may follow.
     const isJustBack = this.#env.clock.now() < this.#returnedAtMs + COMPARISON_MS
-    const unclean = slot.isUnclean ? { awaitsAbsent: isJustBack && this.#settingsOf(slot.topic).electsUncleanly === true } : undefined
-    slot.isUnclean = false
+    const before = slot.beforeUnclean
+    const unclean = before && { before, awaitsAbsent: isJustBack && this.#settingsOf(slot.topic).electsUncleanly === true }
+    slot.beforeUnclean = undefined
     replica.lead({
       brokerId: this.#options.nodeId,
       brokerEpoch: this.#brokerEpoch,

@@ -27,6 +27,8 @@ export interface LogReport {
   readonly recentEpochs: readonly EpochEntry[]
   /** The replica's high watermark; -1 if it runs release 0.6.0. */
   readonly committedOffset: number
+  /** Set if the broker has offered its records instead of a report (LocalReplica.offeredBy). It then counts as no holder. */
+  readonly isOffer?: true
 }
 
 /** The values of a fetch that says nothing about its log, beside its offset. */
@@ -41,8 +43,8 @@ export interface Reports {
   readonly highWatermark: number
   /** By broker id. Each comes from its broker's present process. */
   readonly others: ReadonlyMap<number, LogReport>
-  /** True if "all replicas" includes those whose brokers are down. */
-  readonly awaitsAbsent: boolean
+  /** The replicas that belong to "all replicas" even while their brokers are down. */
+  readonly expectedIds: readonly number[]
   /** True once the time limit has passed. The replicas that run and have reported then decide. */
   readonly isLate: boolean
   /** The number of comparisons that this replica has lost since it became doubted. */
@@ -56,12 +58,12 @@ export interface Reports {
 export type Outcome = { readonly leaderId: number; readonly passedId?: number } | { readonly awaitedIds: readonly number[] }
 
 export function decideLeader(reports: Reports): Outcome {
-  const { state, own, others, awaitsAbsent, isLate, handoverCount, minIsr, isLive } = reports
+  const { state, own, others, expectedIds, isLate, handoverCount, minIsr, isLive } = reports
   const followers = state.replicas.filter(id => id !== state.leader)
   const heard = followers.filter(id => others.has(id) && (!isLate || isLive(id)))
-  const holders = followers.filter(id => isHolder(id, state))
+  const holders = followers.filter(id => isHolder(id, state) && !others.get(id)?.isOffer)
   const heardHolders = holders.filter(id => heard.includes(id))
-  const awaitedIds = holders.length > 0 ? holders : followers.filter(id => !others.has(id) && (awaitsAbsent || isLive(id)))
+  const awaitedIds = holders.length > 0 ? holders : followers.filter(id => !others.has(id) && (expectedIds.includes(id) || isLive(id)))
   if (heardHolders.length === 0 && awaitedIds.length > 0 && !isLate) return { awaitedIds }
 
   const rivals = (heardHolders.length > 0 ? heardHolders : heard).map(id => ({ ...others.get(id)!, id }))
@@ -82,6 +84,12 @@ export function decideLeader(reports: Reports): Outcome {
 /** True if this change has elected the broker uncleanly. The last step of a move also elects a new replica, but leaves other holders. */
 export function isElectedUncleanly(brokerId: number, before: PartitionImage, { leader, isr, elr }: PartitionImage): boolean {
   return leader === brokerId && isr.length + elr.length === 1 && !isHolder(brokerId, before) && !before.lastKnownElr.includes(brokerId)
+}
+
+/** Returns the replicas among which the best log is: the holders, or all replicas if damage has left too few holders. */
+export function candidatesOf(state: Reports['state'], minIsr: number): readonly number[] {
+  const holders = state.replicas.filter(id => isHolder(id, state))
+  return holders.length >= minIsr ? holders : state.replicas
 }
 
 /** True if the broker may lack committed records, and will still be elected when no holder is left. */

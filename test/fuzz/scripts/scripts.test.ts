@@ -62,6 +62,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
       'together: write; copy 1; write; kill 2; kill 1; kill 3; restore 1; start 2; start 1; start 3 @5; copy 3 +100; kill 3; restore 3',
     ],
     [
+      'a holder with another history offers its records to an old copy, while a client writes with acks=1',
+      'together: copy 1; write; kill 2; kill 1; kill 3; restore 1; start 2; start 1; trickle +0; start 3 @5; copy 3 +100; kill 3; restore 3',
+    ],
+    [
       'a follower reports an old copy that leads, and unclean elections are allowed',
       'apart unclean=1: write; copy 1; write; kill 2; kill 3; kill 1; restore 1; start 1; wait; start 2',
     ],
@@ -87,6 +91,14 @@ describe('every acknowledged record stays, and no operator is needed', () => {
     expect({ findings, script }).toEqual({ findings: [], script: parseScript(line) })
     expect(recordCount).toBeGreaterThan(0)
   })
+})
+
+test('an unclean election after a cut link does not wait for a replica that has long been out of sync', async () => {
+  const events: string[] = []
+  const script = parseScript('apart minIsr=1 unclean=1 seed=1: write; kill 3; wait; isolate 4; wait; heal; write; wait')
+  const { findings, recordCount } = await play(script, { onWorld: world => world.logListeners.push(event => events.push(event)) })
+  expect({ findings, recordCount }).toEqual({ findings: [], recordCount: 2 })
+  expect(events).not.toContain('stopped waiting for other logs')
 })
 
 describe('a loss or an outage that the manual allows is counted under its sentence', () => {

@@ -1,11 +1,19 @@
 import { expect, test } from 'vitest'
-import { decideLeader, hasWon, isElectedUncleanly, type Reports } from '../../../src/replication/leader/best-log.ts'
+import {
+  candidatesOf,
+  decideLeader,
+  hasWon,
+  isElectedUncleanly,
+  type LogReport,
+  type Reports,
+} from '../../../src/replication/leader/best-log.ts'
 
 /**
  * A digit is the epoch of a record, a dot a record whose epoch is not sent. The digit after `+` is a reached epoch without records.
  * `|` is the high watermark.
  */
-function reportOf(log: string) {
+function reportOf(log: string): LogReport {
+  if (log === 'offer') return { ...reportOf(''), isOffer: true }
   const [records, reached = -1] = log.replace('|', '').split('+') as [string, string?]
   const recentEpochs = [...records.matchAll(/(\d)\1*/g)].map(run => ({ epoch: Number(run[1]), startOffset: run.index }))
   return { fetchOffset: records.length, reachedEpoch: Number(reached), recentEpochs, committedOffset: log.indexOf('|') }
@@ -18,7 +26,7 @@ function outcomeOf(logs: string[], { elr = [], down = [], ...o }: Partial<Report
     own: reportOf(logs[0]!),
     others: new Map(logs.flatMap((log, i) => (i === 0 || log === '-' ? [] : [[i + 1, reportOf(log)]]))),
     highWatermark: 0,
-    awaitsAbsent: true,
+    expectedIds: [2, 3],
     isLate: false,
     handoverCount: 0,
     minIsr: 1,
@@ -45,6 +53,7 @@ test.each([
   ['the same in an epoch that it has never seen', ['1|+3', '..2|'], 2],
   ['the same, and a log that has copied it', ['1|+3', '1|+3', '11|'], 3],
   ['committed records, while it has written in a later epoch', ['1|3', '11|'], 1],
+  ['committed records, while it is emptied and has none to lose', ['.....|+4', '0000000000|'], 2],
   ['other committed records than those of a later epoch', ['', '11|+3', '12|'], 2],
   ['no records at all', ['', ''], 1],
 ])('the best log leads if the elected replica meets %s', (_, logs, leaderId) => {
@@ -61,11 +70,15 @@ test.each([
   ['it does if its stand-in is down', ['11', '11|11', '-'], { elr: [2], down: [3], handoverCount: 5, minIsr: 2 }, '2 leads'],
   ['it does not if a third replica can stand in', ['11', '11|11', '1'], { elr: [2], handoverCount: 5, minIsr: 2 }, '1 leads'],
   ['a holder waits for a second one', ['1', '-', '1'], { elr: [2] }, 'waits for 2'],
-  ['it waits also if that one is down', ['1', '-', '1'], { elr: [2], down: [2], awaitsAbsent: false }, 'waits for 2'],
+  ['it waits also if that one is down', ['1', '-', '1'], { elr: [2], down: [2], expectedIds: [] }, 'waits for 2'],
   ['one of two other holders is enough', ['1', '-', '11'], { elr: [2, 3] }, '3 leads'],
   ['two holders do not ask a third replica', ['1', '1', '11'], { elr: [2] }, '1 leads'],
   ['the only holder waits for all replicas', ['1', '11', '-'], { down: [3] }, 'waits for 3'],
-  ['an unclean election waits for those that run', ['1', '-', '-'], { down: [3], awaitsAbsent: false }, 'waits for 2'],
+  ['an unclean election waits for those that run', ['1', '-', '-'], { down: [3], expectedIds: [] }, 'waits for 2'],
+  ['it does not wait for a replica that was out of sync before', ['1', '1', '-'], { down: [3], expectedIds: [2] }, '1 leads'],
+  ['a holder that offers its records does not end the wait', ['1', '-', 'offer'], { elr: [3] }, 'waits for 2'],
+  ['it does not keep a third replica from winning', ['1', '11', 'offer'], { elr: [3] }, '2 leads'],
+  ['it is not awaited itself', ['1', '1', 'offer'], { elr: [3] }, '1 leads'],
   ['a better log is awaited until its broker serves', ['1', '11'], { elr: [2], down: [2] }, 'waits for 2'],
   ['at the time limit, any replica that runs can win', ['1', '111', '11'], { elr: [2], down: [2], isLate: true }, '3 leads'],
   ['at the time limit, the elected replica goes on alone', ['1', '-', '-'], { elr: [2], isLate: true }, '1 leads'],
@@ -87,6 +100,14 @@ test.each([
   ['out of sync', { leader: 2, isr: [2] }, [1], true],
 ])('the election of a replica that was %s', (_, before, isr, isUnclean) => {
   expect(isElectedUncleanly(1, { ...STATE, ...before }, { ...STATE, leader: 1, isr, partitionEpoch: 5 })).toBe(isUnclean)
+})
+
+test.each([
+  ['its holders', { elr: [2] }, 1, [2]],
+  ['all replicas if damage has left too few holders', { elr: [2] }, 2, [1, 2, 3]],
+  ['all replicas if it has no holder', { lastKnownElr: [2] }, 1, [1, 2, 3]],
+])('the best log of a partition is among %s', (_, before, minIsr, ids) => {
+  expect(candidatesOf({ ...STATE, ...before }, minIsr)).toEqual(ids)
 })
 
 test.each([

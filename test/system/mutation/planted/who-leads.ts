@@ -35,8 +35,8 @@ export const WHO_LEADS: readonly Mutant[] = [
   {
     name: 'who leads: the only holder that damage has left does not wait for replicas that are down',
     file: 'src/replication/leader/takeover.ts',
-    text: 'unclean?.awaitsAbsent ?? minIsr > 1',
-    replacement: 'unclean?.awaitsAbsent ?? minIsr > 9',
+    text: 'unclean === undefined && minIsr > 1',
+    replacement: 'unclean === undefined && minIsr > 9',
     caughtBy: 'script seeds',
   },
   {
