@@ -5,7 +5,7 @@
 // 2. It waits for the report of a second holder. If there is none, it waits for all replicas that run, and also for
 //    those that are down if damage has left it alone.
 // 3. The best log leads: the latest epoch (src/log/state/reached-epoch.ts), then the highest end offset. An epoch without
-//    records does not count for a log that lacks what another one knows as committed.
+//    records does not count for a log that lacks what a holder knows as committed.
 // 4. A better log whose broker cannot commit is replaced before this replica has caught up. After MOST_HANDOVERS such rounds it counts
 //    as absent, unless a log knows that this replica lacks committed records, or the partition needs that broker for its minimum ISR.
 //
@@ -41,6 +41,8 @@ export interface Reports {
   readonly own: LogReport
   /** A log that lacks the records below this offset cannot win. 0 in an unclean election, where any log can. */
   readonly highWatermark: number
+  /** True if the elected replica is known to have lost records, or was elected uncleanly. */
+  readonly isSuspect: boolean
   /** By broker id. Each comes from its broker's present process. */
   readonly others: ReadonlyMap<number, LogReport>
   /** The replicas that belong to "all replicas" even while their brokers are down. */
@@ -68,8 +70,10 @@ export function decideLeader(reports: Reports): Outcome {
 
   const rivals = (heardHolders.length > 0 ? heardHolders : heard).map(id => ({ ...others.get(id)!, id }))
   const reported = [{ ...own, id: state.leader }, ...rivals.filter(report => hasCommitted(report, own, reports.highWatermark))]
-  // An old copy that has served has stored its epoch too, which then wrongly says that it has all earlier records.
-  const logs = reported.map(log => (reported.some(other => hasCommittedMore(other, log)) ? { ...log, reachedEpoch: -1 } : log))
+  // An old copy that has served has stored its epoch too, which then wrongly says that it has all earlier records. A sound holder is refuted
+  // only by another one: what other replicas know as committed may have been dropped by an unclean election.
+  const witnesses = reported.filter(({ id }) => reports.isSuspect || isHolder(id, state))
+  const logs = reported.map(log => (witnesses.some(other => hasCommittedMore(other, log)) ? { ...log, reachedEpoch: -1 } : log))
   // A log that retention has emptied may know no epoch. The logs that end before it would reuse its offsets.
   const leastOffset = Math.max(0, ...logs.filter(isEmptied).map(({ fetchOffset }) => fetchOffset))
   const best = logs.filter(({ fetchOffset }) => fetchOffset >= leastOffset).reduce((a, b) => (isLater(b, a) ? b : a))

@@ -10,7 +10,7 @@ export const COMPARISON_MS = 10_000
 /** A replica that has handed the partition over, and is elected again, first waits this long. So all its handovers take COMPARISON_MS. */
 const PAUSE_MS = COMPARISON_MS / MOST_HANDOVERS
 
-export interface ComparisonOptions extends Pick<Reports, 'highWatermark' | 'expectedIds' | 'handoverCount' | 'minIsr'> {
+export interface ComparisonOptions extends Pick<Reports, 'highWatermark' | 'isSuspect' | 'expectedIds' | 'handoverCount' | 'minIsr'> {
   /** Called if this replica has the best log. */
   readonly won: () => void
   /** Called when it asks the controller for a handover. */

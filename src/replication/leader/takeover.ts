@@ -60,8 +60,10 @@ export class Takeover {
     this.#comparison = undefined
   }
 
+  /** Call it when the replica was found to lack committed records. */
   beginDoubt(): void {
     this.#isDoubted = true
+    this.#replica.log.markUncompared(true)
   }
 
   endDoubt(): void {
@@ -86,6 +88,7 @@ export class Takeover {
     this.#comparison?.cancel()
     this.#comparison = new LogComparison(this.#replica, this.#world, {
       highWatermark,
+      isSuspect: log.isUncompared,
       expectedIds,
       minIsr,
       handoverCount: this.#handoverCount,

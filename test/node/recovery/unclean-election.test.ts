@@ -115,6 +115,45 @@ test.each(['stop', 'power cut'] as const)('the search goes on after a %s of the 
   }),
 )
 
+/** BEHIND is elected uncleanly and does some work. Then it restarts, and meets the two replicas with the dropped records. */
+async function meetDroppedRecords(shop: Shop, work: () => Promise<unknown>) {
+  for (const id of [COMPLETE, FIRST]) await shop.end(id, 'stop')
+  shop.start(BEHIND)
+  await shop.started()
+  await elect(shop)
+  await served(shop, BEHIND, 1000)
+  await work()
+  await shop.end(BEHIND, 'stop')
+  for (const id of [FIRST, COMPLETE]) shop.start(id)
+  await shop.started()
+  shop.start(BEHIND)
+  await shop.started()
+  await shop.write(TOPIC, [0])
+}
+
+test('a record that was written after the election stays when the dropped records return', () =>
+  withPartition(async shop => {
+    const dropped = shop.acknowledged.slice(-2).map(each => each.join(' '))
+    await meetDroppedRecords(shop, () => shop.write(TOPIC, [0]))
+    expect(await shop.missing()).toEqual(dropped)
+    await shop.expectOneHistory()
+  }))
+
+test('records that were deleted after the election stay deleted when the dropped records return', () =>
+  withPartition(async shop => {
+    const partition = { topic: TOPIC, partition: 0 }
+    await meetDroppedRecords(shop, () => shop.withClient(kafka => kafka.admin().deleteRecords([{ ...partition, beforeOffset: 2 }])))
+    await shop.whole()
+    const logs = [FIRST, BEHIND, COMPLETE].map(
+      id =>
+        shop.cluster
+          .node(id)
+          .broker.replicas.all()
+          .find(({ topic }) => topic === TOPIC)!.log,
+    )
+    expect(logs.map(log => [log.logStartOffset, log.logEndOffset])).toEqual(Array(3).fill([2, 4]))
+  }))
+
 test('the command line shows each log end, and names the broker to start', () =>
   withPartition(async shop => {
     await replaceDisk(shop, [FIRST, COMPLETE])
