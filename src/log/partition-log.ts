@@ -248,7 +248,7 @@ export class PartitionLog {
     return this.#log.shared.reachedEpochs.store(this.#log, reached)
   }
 
-  /** True if the log is known to be unreliable: a crash may have taken acknowledged records, or it was elected uncleanly. */
+  /** True if the log is known to be unreliable: it lacks acknowledged records, may do so after a crash, or was elected uncleanly. */
   get isUncompared(): boolean {
     return this.#log.isUncompared
   }

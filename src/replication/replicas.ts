@@ -28,7 +28,7 @@ import type { AppendTimes } from './append-times.ts'
 import { decodeAcks } from './follower/acks.ts'
 import { FollowedLeaders } from './follower/followed-leaders.ts'
 import { HighWatermarks } from './high-watermarks.ts'
-import { hasWon, isElectedUncleanly, isLastResort } from './leader/best-log.ts'
+import { candidatesOf, hasWon, isElectedUncleanly, isLastResort } from './leader/best-log.ts'
 import { COMPARISON_MS } from './leader/comparison.ts'
 import { FollowerFetches, type FollowerResponse } from './leader/follower-fetches.ts'
 import { IsrProposals } from './leader/isr-proposals.ts'
@@ -124,8 +124,8 @@ export class Replicas implements Lease {
   readonly #highWatermarks: HighWatermarks
   /** This broker's epoch; -1 until it has registered. */
   #brokerEpoch = -1
-  /** The time at which this broker last registered, or was unfenced. */
-  #returnedAtMs = 0
+  #registeredAtMs = 0
+  #unfencedAtMs = Number.NEGATIVE_INFINITY
   #lastLeaseMs = Number.NEGATIVE_INFINITY
   #leaseWatch: Timer | undefined
   #isOutdated = false
@@ -387,9 +387,10 @@ export class Replicas implements Lease {
 
   /** Called when this broker's registration is committed, or changes. Its replicas can now follow, and can lead after a new election. */
   #registered({ brokerEpoch }: BrokerImage, previous: BrokerImage | undefined): void {
-    if (previous?.brokerEpoch !== brokerEpoch || previous.fenced) this.#returnedAtMs = this.#env.clock.now()
+    if (previous?.fenced === true) this.#unfencedAtMs = this.#env.clock.now()
     if (this.#brokerEpoch === brokerEpoch) return
     this.#brokerEpoch = brokerEpoch
+    this.#registeredAtMs = this.#env.clock.now()
     for (const slot of this.#allSlots()) this.#step(slot, { type: 'registered', brokerEpoch })
   }
 
@@ -685,10 +686,7 @@ export class Replicas implements Lease {
   /** If this broker was already the leader, waiting produce requests stay parked and are acknowledged under the new epoch. */
   #lead(slot: Slot, state: PartitionImage): void {
     const replica = slot.replica!
-    // After a start of the cluster or a cut link, an automatic unclean election takes the first broker that is back. Others may follow.
-    const isJustBack = this.#env.clock.now() < this.#returnedAtMs + COMPARISON_MS
-    const before = slot.beforeUnclean
-    const unclean = before && { before, awaitsAbsent: isJustBack && this.#settingsOf(slot.topic).electsUncleanly === true }
+    const unclean = slot.beforeUnclean && { expectedIds: this.#expectedIds(slot, slot.beforeUnclean) }
     slot.beforeUnclean = undefined
     replica.lead({
       brokerId: this.#options.nodeId,
@@ -701,6 +699,17 @@ export class Replicas implements Lease {
     })
     if (state.replicas.length > 1) this.#tickLater()
     this.#env.logger.log('info', 'became leader', { topic: slot.topic, partition: slot.partition, leaderEpoch: state.leaderEpoch })
+  }
+
+  /**
+   * An automatic unclean election takes the first broker that is back, and others may be about to follow. After a start that may be any
+   * replica, because a holder may return with an empty disk. After a cut link the holders are enough.
+   */
+  #expectedIds(slot: Slot, before: PartitionImage): readonly number[] {
+    if (this.#settingsOf(slot.topic).electsUncleanly !== true) return []
+    const sinceMs = this.#env.clock.now() - COMPARISON_MS
+    if (this.#registeredAtMs > sinceMs) return before.replicas
+    return this.#unfencedAtMs > sinceMs ? candidatesOf(before, this.#minIsrOf(slot)) : []
   }
 
   #follow({ topic, partition, replica }: Slot, { leaderId, leaderEpoch }: Following): void {

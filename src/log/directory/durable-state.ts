@@ -17,7 +17,7 @@ import type { Edition } from '../segments/edition.ts'
  * - damaged: records were lost or set aside. The log is not served until `PartitionLog.acceptDamage` clears the flag.
  * - gaps: compaction may have left offset gaps, so a gap is not damage.
  * - startLost: the log's first segments were lost. It is cleared together with `damaged`.
- * - uncompared: the log may have lost its end, or was elected uncleanly. It has neither caught up nor been compared with the others since.
+ * - uncompared: the log may lack committed records, or was elected uncleanly. It has neither caught up nor been compared since.
  */
 export type Mark = 'created' | 'loose' | 'damaged' | 'gaps' | 'startLost' | 'uncompared'
 

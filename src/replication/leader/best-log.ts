@@ -41,7 +41,7 @@ export interface Reports {
   readonly own: LogReport
   /** A log that lacks the records below this offset cannot win. 0 in an unclean election, where any log can. */
   readonly highWatermark: number
-  /** True if the elected replica is known to have lost records, or was elected uncleanly. */
+  /** True if the elected replica is known to be unreliable (PartitionLog.isUncompared). */
   readonly isSuspect: boolean
   /** By broker id. Each comes from its broker's present process. */
   readonly others: ReadonlyMap<number, LogReport>
@@ -90,7 +90,7 @@ export function isElectedUncleanly(brokerId: number, before: PartitionImage, { l
   return leader === brokerId && isr.length + elr.length === 1 && !isHolder(brokerId, before) && !before.lastKnownElr.includes(brokerId)
 }
 
-/** Returns the replicas among which the best log is: the holders, or all replicas if damage has left too few holders. */
+/** Returns the replicas that should have the best log: the holders, or all replicas if damage has left too few holders. */
 export function candidatesOf(state: Reports['state'], minIsr: number): readonly number[] {
   const holders = state.replicas.filter(id => isHolder(id, state))
   return holders.length >= minIsr ? holders : state.replicas

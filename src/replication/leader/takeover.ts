@@ -1,15 +1,12 @@
 // The steps of a replica from its election to serving: a doubted replica first compares logs (best-log.ts has the rule), and then the
 // epoch begins in the log. The doubt outlives each role, so a replica has one Takeover for as long as its log is open.
-import type { PartitionImage } from '../../metadata/image/image.ts'
 import type { LocalReplica, ReplicaWorld } from '../local-replica.ts'
-import { candidatesOf, type LogReport } from './best-log.ts'
+import type { LogReport } from './best-log.ts'
 import { LogComparison } from './comparison.ts'
 
 export interface UncleanElection {
-  /** The partition before the election. */
-  readonly before: PartitionImage
-  /** True if the comparison also waits for brokers that are down, and may have the best log. */
-  readonly awaitsAbsent: boolean
+  /** The replicas for which the comparison waits even while their brokers are down. */
+  readonly expectedIds: readonly number[]
 }
 
 export class Takeover {
@@ -80,8 +77,10 @@ export class Takeover {
   }
 
   #compare(minIsr: number, unclean: UncleanElection | undefined): void {
-    const { log } = this.#replica
-    const expectedIds = this.#expectedIds(minIsr, unclean)
+    const { log, leader } = this.#replica
+    // The only holder waits for brokers that are down if damage has left it alone, or has hit its own log.
+    const expectsAll = log.isUncompared || (unclean === undefined && minIsr > 1)
+    const expectedIds = expectsAll ? [...leader!.followers.keys()] : (unclean?.expectedIds ?? [])
     // This replica is in the ISR now, so its next election would look clean.
     if (unclean !== undefined) log.markUncompared(true)
     const highWatermark = unclean === undefined ? this.#replica.highWatermark : 0
@@ -97,13 +96,6 @@ export class Takeover {
     })
     this.#replica.announceRole()
     this.#comparison?.review()
-  }
-
-  /** The only holder waits for brokers that are down if damage has left it alone, or has hit its own log. */
-  #expectedIds(minIsr: number, unclean: UncleanElection | undefined): readonly number[] {
-    const { log, leader } = this.#replica
-    if (log.isUncompared || (unclean === undefined && minIsr > 1)) return [...leader!.followers.keys()]
-    return unclean?.awaitsAbsent === true ? candidatesOf(unclean.before, minIsr) : []
   }
 
   /** The epoch begins in the log only now. Earlier, it would make a log that lacks records look like the best one. */

@@ -73,6 +73,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
       'a controller that was cut off unfences an empty replica first, and unclean elections are allowed',
       'apart unclean=1 seed=1821714068: isolate 2 @20; remove 3 @4; write @2; isolate 4 +0; write; write; write; write',
     ],
+    [
+      'the only holder returns with an empty disk during an unclean election, and the complete replica comes last',
+      'apart minIsr=1 unclean=1: write; kill 3; write; kill 2; kill 1; wipe 1; start 3; start 1; start 2',
+    ],
     ['a disk hangs while only a read of an index waits for it', 'apart compact=1: compact; kill 1; start 1; hang 1'],
     ['one voter has a new disk, and the disk of another hangs', 'together: write; kill 1; kill 3; wipe 3; start 3; start 1; hang 1'],
     [
