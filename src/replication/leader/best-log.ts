@@ -70,8 +70,8 @@ export function decideLeader(reports: Reports): Outcome {
 
   const rivals = (heardHolders.length > 0 ? heardHolders : heard).map(id => ({ ...others.get(id)!, id }))
   const reported = [{ ...own, id: state.leader }, ...rivals.filter(report => hasCommitted(report, own, reports.highWatermark))]
-  // An old copy that has served has stored its epoch too, which then wrongly says that it has all earlier records. A sound holder is refuted
-  // only by another one: what other replicas know as committed may have been dropped by an unclean election.
+  // An old copy that has served has stored its epoch too, which then wrongly says that it has all earlier records. A sound holder is
+  // refuted only by another one: what other replicas know as committed may have been dropped by an unclean election.
   const witnesses = reported.filter(({ id }) => reports.isSuspect || isHolder(id, state))
   const logs = reported.map(log => (witnesses.some(other => hasCommittedMore(other, log)) ? { ...log, reachedEpoch: -1 } : log))
   // A log that retention has emptied may know no epoch. The logs that end before it would reuse its offsets.

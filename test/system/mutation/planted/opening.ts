@@ -75,8 +75,8 @@ export const OPENING: readonly Mutant[] = [
   {
     name: 'damage: a restart ends the comparison after an unclean election',
     file: 'src/replication/leader/takeover.ts',
-    text: 'log.markUncompared(true)',
-    replacement: 'markUncompared(false)',
+    text: 'if (unclean !== undefined) log.markUncompared(true)',
+    replacement: 'if (unclean !== undefined) log.markUncompared(false)',
     caughtBy: 'test/node/recovery/unclean-election.test.ts',
   },
   {
