@@ -63,9 +63,9 @@ export const MEMORY = {
   remoteRecords: { size: 40 * MIB, shrinks: true, per: 'node', whenUsedUp: 'consumers of archived records take turns' },
   /** Members of all groups. */
   groupMembers: { size: 128 * MIB, per: 'node', whenUsedUp: 'new members get COORDINATOR_NOT_AVAILABLE, and clients retry' },
-  /** The youngest connections of transactional producers, by which late requests are recognised. About 10,000 transactional ids. */
+  /** The youngest connections of transactional producers, by which late requests are recognised. 4,000 to 10,000 transactional ids. */
   connectionOrder: {
-    size: 9 * MIB,
+    size: 4 * MIB,
     shrinks: true,
     per: 'node',
     whenUsedUp: 'the ids that have been idle longest are forgotten, and a late request of theirs is carried out as in Kafka',

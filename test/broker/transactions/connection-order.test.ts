@@ -71,10 +71,10 @@ test('beyond the memory budget, the ids that have been idle longest are forgotte
   expect([...'acb'].map(letter => order.isOvertaken('transaction', of(letter), OLD))).toEqual([true, true, false])
 })
 
-test('the default budget holds 10,000 transactional ids whose producers get a new epoch with each transaction', () => {
+test('the default budget holds 4,000 transactional ids whose producers get a new epoch with each transaction', () => {
   const order = newOrder(MEMORY.connectionOrder.size)
   order.isOvertaken('transaction', PRODUCER, YOUNG)
-  for (let i = 0; i < 10_000; i++) {
+  for (let i = 0; i < 4000; i++) {
     const transactionalId = String(i).padStart(36, 'x')
     for (let epoch = 0; epoch < 20; epoch++) order.isOvertaken('transaction', { ...PRODUCER, transactionalId, producerEpoch: epoch }, OLD)
   }
