@@ -176,9 +176,10 @@ function write({ clients, cluster }: Playing): void {
   void clients.write(KEYS[Math.floor(clients.sent.length / cluster.setup.partitions) % KEYS.length]!)
 }
 
+/** Each record has its own key. If compaction removed one, the ledger would take the gap for a lost record that had the same offset. */
 async function trickle({ clients, cluster }: Playing): Promise<void> {
   for (let i = 0; i < TRICKLE.writes; i++) {
-    void clients.write('trickle', { acks: 1 })
+    void clients.write(`trickle-${clients.sent.length}`, { acks: 1 })
     await cluster.sleep(TRICKLE.pauseMs)
   }
 }

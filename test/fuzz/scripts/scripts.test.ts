@@ -134,6 +134,7 @@ describe('a loss or an outage that the manual allows is counted under its senten
     [['noLeader'], 'together minIsr=1 seed=6423275: begin; copy 3; stop 2; power 3; minisr; stop 1 +100; restore 3'],
     [['lostMarker', 'lastCopy'], 'apart compact=1: kill 2; compact; begin; compact; copy 3; abort; kill 3; kill 1; restore 3; shorten 1'],
     [['lostMarker'], 'apart compact=1: kill 2; begin; copy 3; abort; kill 3; begin; kill 1; restore 3; shorten 1; commit'],
+    [['onlyHolder'], 'apart minIsr=1 compact=1: copy 3; stop 2; write; kill 1; kill 3; restore 3; start 2; start 3; trickle'],
     [['allDisks'], 'together: write; blackout; wipe 1; wipe 2; wipe 3'],
   ])('%j: %s', async (limits, line) => {
     const { findings } = await play(parseScript(line))
