@@ -30,10 +30,11 @@ import { DRAINING_PRODUCER, DrainingProducer, keepsAll } from './draining-produc
 import { ClusterGroups, MEMBERS_HOST } from './groups/cluster-groups.ts'
 import { Groups } from './groups/groups.ts'
 import { readOffsets } from './groups/offset-reader.ts'
+import { awaitGroups } from './groups/progress.ts'
 import { LivenessPhase } from './liveness/phase.ts'
 import { observe } from './observer.ts'
 import { OverloadPhase } from './overload/phase.ts'
-import { BUSY_MAINTENANCE, type GroupPlan, type Plan, type TopicPlan } from './plan.ts'
+import { BUSY_MAINTENANCE, type Plan, type TopicPlan } from './plan.ts'
 import type { SeedOptions } from './result.ts'
 import { Transactions } from './transactions/transactions.ts'
 import { type Calm, type Counts, consume, produce, readAll, readDamaged, type Stage } from './workloads.ts'
@@ -44,8 +45,6 @@ const TROUBLE_MS = 60_000
 const HEAL_MS = 60_000
 /** The same for a single broker, whose disk may have much to recover. */
 const HEAL_ALONE_MS = 180_000
-/** Time in which a working cluster lets every consumer read on, beside the time limits of its group. */
-const PROGRESS_MS = 10_000
 const POLL_MS = 50
 const TERM_POLL_MS = 1000
 /** Moves end after a wait of this length for demotions. Logs grow by thousands of tiny segments meanwhile, so copies would take minutes. */
@@ -334,7 +333,7 @@ class Simulation {
     this.#running = false
     await this.#within(this.#healMs, Promise.all(this.#actors.values()), () => `${[...this.#actors.keys()].join(', ')} to finish`)
     if (this.transactions !== undefined) await this.#within(this.#healMs, this.transactions.finish(), 'the transactions to end')
-    await this.#within(groupsTimeoutMs(this.#plan.groups), groups.finish(), 'the groups to read and commit everything')
+    await awaitGroups(world, groups.finish(), { ...this.#stage, groups: this.#plan.groups })
     await this.#within(this.#healMs, Promise.all(members.values()), 'members to leave')
     const read = this.#plan.damages ? readDamaged(admin, this.#stage) : readAll(admin, this.#stage)
     await this.#within(this.#healMs + this.#termsMs, read, 'reading everything back')
@@ -486,9 +485,4 @@ class Simulation {
   #fail(reason: string): void {
     this.#stop(new Error(reason))
   }
-}
-
-/** No consumer may stall for much longer than its group takes to remove a dead member and to wait for all others. */
-function groupsTimeoutMs(groups: readonly GroupPlan[]): number {
-  return PROGRESS_MS + Math.max(0, ...groups.flatMap(({ members }) => members.map(each => each.sessionTimeoutMs + each.rebalanceTimeoutMs)))
 }

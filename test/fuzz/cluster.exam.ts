@@ -65,6 +65,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(1061757393, clusterPlanOf(1061757393)))).toEqual([])
   })
 
+  test('seed 210785325, in which a group is a thousand small segments behind', async () => {
+    expect(reasonsOf(await simulate(210785325, clusterPlanOf(210785325)))).toEqual([])
+  })
+
   test('limping seed 561978255, in which a demoted leader stalls while only one follower is in sync', async () => {
     expect(reasonsOf(await simulate(561978255, limpingPlanOf(561978255)))).toEqual([])
   })
