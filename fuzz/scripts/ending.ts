@@ -62,7 +62,10 @@ async function outages({ cluster, clients, ledger }: Playing): Promise<Finding[]
     return waiting.size === 0
   }, OUTAGE_MS)
   const what = 'a partition does not serve while a controller and two undamaged holders run'
-  return [...waiting].map(partition => ({ what, detail: partitionText(partition) }))
+  const lacksVoter = cluster.machines.some(machine => !machine.node.isBroker && !cluster.isAvailable(machine))
+  const running = cluster.brokers.filter(machine => cluster.isAvailable(machine))
+  const limit = lacksVoter && running.every(({ id }) => ledger.dissenterIds.has(id)) ? 'olderHistory' : undefined
+  return [...waiting].map(partition => ({ what, detail: partitionText(partition), limit }))
 }
 
 /** Starts all nodes, and does what the manual advises while there is no controller, or a partition has no leader. */

@@ -63,6 +63,8 @@ export class Ledger {
   readonly unflushed: string[] = []
   /** The kinds of elections that the metadata have shown. */
   readonly elections = new Set<Election>()
+  /** The nodes that have met another history of the metadata, until a node gives up its history. */
+  readonly dissenterIds = new Set<number>()
   /** True once the operator has allowed unclean elections. */
   allowsUnclean: boolean
   readonly #cluster: ScriptCluster
@@ -74,11 +76,14 @@ export class Ledger {
     this.allowsUnclean = cluster.setup.unclean === 1
     cluster.onMetadata = () => this.#metadataChanged()
     cluster.world.logListeners.push((event, fields, host) => {
+      const nodeId = () => cluster.machines.find(({ node }) => node.host === host)!.id
+      if (event === 'met another history of the metadata') this.dissenterIds.add(nodeId())
+      if (event === 'gave up its history of the metadata') this.dissenterIds.clear()
       const partition = this.partitions.get(`${fields?.['topic']}-${fields?.['partition']}`)
       if (partition === undefined) return
       if (event === 'set aside records of another history') {
         this.#historyLost(partition, Number(fields!['from']))
-        partition.damaged.set(cluster.machines.find(({ node }) => node.host === host)!.id, 'diverged')
+        partition.damaged.set(nodeId(), 'diverged')
       }
       if (event === 'left records without their expired tombstones') this.#tombstonesLost(partition, Number(fields!['startOffset']))
     })

@@ -11,6 +11,7 @@ export const LIMITS = {
   damagedLog: 'without another in-sync replica',
   unclean: 'Records that the new leader lacks leave the topic',
   twoHistories: 'The leaders take its newer records at their old offsets, unless clients have written to that partition meanwhile',
+  olderHistory: 'The brokers wait for the missing voter, and nothing is lost',
   expiredTombstone: 'keys that were deleted since the split may be back',
   recovered: 'If the replica was out of sync, acknowledged records may be missing',
   displaced: 'a replica may lack an older value that compaction had removed in favour of a lost one',
