@@ -106,12 +106,16 @@ export async function catchUp(env: Env, { publisher, quorum, controller, others,
   if (others === undefined) return
   // With an older image, the broker would take new partitions in its logs folder for foreign ones.
   const log = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }
+  let wake = () => {}
+  publisher.subscribe({ applied: () => {}, leaderChanged: () => wake() })
   const appliesAll = async () => {
     for (;;) {
-      const { offset } = await untilAnswered(env, () => controller.describeQuorum(log))
-      await publisher.whenApplied(offset)
+      const { offset, response } = await untilAnswered(env, () => controller.describeQuorum(log))
+      // A later leader may have another history, which ends before that offset. So each leader is asked.
+      if (quorum.epoch <= response.topics[0]!.partitions[0]!.leaderEpoch)
+        await Promise.race([publisher.whenApplied(offset), new Promise<void>(resolve => (wake = resolve))])
       // A snapshot of another history may reach that offset too.
-      if (quorum.hasLeadersHistory && !history.isYielding) return history.caughtUp()
+      if (publisher.image.offset >= offset && quorum.hasLeadersHistory && !history.isYielding) return history.caughtUp()
       await sleep(env.clock, HISTORY_POLL_MS)
     }
   }
