@@ -40,8 +40,8 @@ const MUTANT_PARTS = 5
 /** Classes at a time, by part of Kafka's tests. Those of Streams and MirrorMaker mostly wait. */
 const KAFKA_JOBS = { clients: 3, broker: 3, tools: 3, streams: 6, connect: 3, mirror: 7 }
 
-const CORE_KAFKA_PARTS = ['clients', 'broker', 'tools']
-const CORE_SUITES = ['franz-go', 'kafka-go', 'sarama', 'confluent-kafka-go', 'kafka-python']
+const CORE_KAFKA_PARTS = ['tools']
+const CORE_SUITES = ['franz-go', 'kafka-python']
 
 /** The whole package, but for the two products that no check of the core runs. */
 const PRODUCT = ['src', '!src/products/console', '!src/products/learn', 'bin', 'build', 'package.json', 'package-lock.json']
@@ -69,7 +69,7 @@ function simulator(name: string, seedCount: number, what: string): Check {
     what,
     commands: [`node dist/fuzz/main.js ${name} --seeds $SEED..$((SEED + ${seedCount - 1})) --jobs 2 --twice 20 --all-branches`],
     unit: 'seeds',
-    ...core('fuzz'),
+    ...core('fuzz', ...(name === 'scripts' ? [] : ['!fuzz/scripts'])),
   }
 }
 
