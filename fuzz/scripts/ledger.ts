@@ -203,7 +203,8 @@ export class Ledger {
     const cluster = this.#cluster
     const { state, holders, isElectedUncleanly, lowestMinIsr: minIsr, damaged } = partition
     const logs = state.replicas.map(nodeId => ({ nodeId, ...this.#logOf(nodeId, partition) }))
-    const restoredIds = holders.filter(id => damaged.get(id) === 'restore')
+    const isDropped = (id: number) => damaged.get(id) === 'torn' && !state.isr.includes(id) && !state.elr.includes(id)
+    const distrustedIds = holders.filter(id => damaged.get(id) === 'restore' || isDropped(id))
     for (const batch of partition.batches.values()) {
       const isJustTaken = batch.keepers.length > 0 && batch.keepers.every(id => id === victimId || !state.replicas.includes(id))
       batch.keepers = logs.filter(({ has }) => has(batch)).map(({ nodeId }) => nodeId)
@@ -215,7 +216,7 @@ export class Ledger {
       const losers = [...batch.losers].map(([nodeId, harm]) => ({ nodeId, harm, upMs: cluster.upMsOf(cluster.machine(nodeId)) }))
       const limit = batch.isReplaced
         ? undefined
-        : limitOf({ keepers, losers, holders, restoredIds, minIsr, isJustTaken, isElectedUncleanly })
+        : limitOf({ keepers, losers, holders, distrustedIds, minIsr, isJustTaken, isElectedUncleanly })
       batch.limit = limit === 'lastCopy' ? limit : (batch.limit ?? limit)
     }
     const inSync = logs.filter(({ nodeId }) => state.isr.includes(nodeId))

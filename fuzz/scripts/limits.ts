@@ -34,8 +34,8 @@ export interface BatchSituation {
   readonly losers: readonly { readonly nodeId: number; readonly harm: Harm; readonly upMs: number }[]
   /** The last ISR that met min.insync.replicas. */
   readonly holders: readonly number[]
-  /** The nodes that got an old copy, and are not in sync again. Once a node has noticed that, it is no holder for the cluster. */
-  readonly restoredIds?: readonly number[]
+  /** The holders that the cluster may not count any more: they got an old copy, or have left the ELR because of a torn write. */
+  readonly distrustedIds?: readonly number[]
   /** The lowest effective min.insync.replicas that the partition has had. */
   readonly minIsr: number
   /** True if the last keeper has just lost the batch by a step of the script, and not by a decision of its own. */
@@ -46,7 +46,7 @@ export interface BatchSituation {
 
 /** Returns the limit that lets the partition go on without the batch from now on, if there is one. */
 export function limitOf(situation: BatchSituation): Limit | undefined {
-  const { keepers, losers, holders, restoredIds = [], minIsr, isJustTaken, isElectedUncleanly } = situation
+  const { keepers, losers, holders, distrustedIds = [], minIsr, isJustTaken, isElectedUncleanly } = situation
   if (keepers.length === 0) return isJustTaken && losers.length >= minIsr ? 'lastCopy' : undefined
   const available = keepers.filter(({ isAvailable }) => isAvailable)
   if (isElectedUncleanly && available.length === 0) return 'unclean'
@@ -59,6 +59,6 @@ export function limitOf(situation: BatchSituation): Limit | undefined {
   }
   // Damage at the end of a log looks like a torn write, so the last leader may go on when it has waited for the others.
   const hasWaited = losers.some(({ harm, upMs }) => harm === 'flip' && upMs >= LATE_MS)
-  const isNoHolderLeft = holders.every(id => restoredIds.includes(id) || losers.some(({ nodeId }) => nodeId === id))
+  const isNoHolderLeft = holders.every(id => distrustedIds.includes(id) || losers.some(({ nodeId }) => nodeId === id))
   return hasWaited && isNoHolderLeft && available.length === 0 ? 'damagedLog' : undefined
 }

@@ -132,6 +132,7 @@ describe('a loss or an outage that the manual allows is counted under its senten
       'together: begin; copy 3; torn 1; write; kill 3; power 2; restore 3; start 3; start 1; start 2 @7; stop 3; wait',
     ],
     [['damagedLog'], 'apart: kill 3; write; kill 2; copy 1; stop 1; restore 1; flip 2; start 1; kill 1; start 2; wait'],
+    [['damagedLog'], 'apart: write; kill 3; torn 1; kill 2; start 1; kill 1; flip 2; start 2; wait'],
     [['onlyHolder', 'notSetAside'], 'apart minIsr=1: write @5; hang 2; heal; write; kill 1; copy 3; write; kill 2; kill 3; restore 3'],
     [['noLeader'], 'together minIsr=1 seed=6423275: begin; copy 3; stop 2; power 3; minisr; stop 1 +100; restore 3'],
     [['lostMarker', 'lastCopy'], 'apart compact=1: kill 2; compact; begin; compact; copy 3; abort; kill 3; kill 1; restore 3; shorten 1'],
