@@ -32,7 +32,7 @@ import { deleteBelowStart, deleteExpired, forgetExpiredProducers, moveStart } fr
 import type { AbortedTransaction } from './segments/aborted-index.ts'
 import type { IsAwaited } from './segments/hot-tail.ts'
 import { diskIdle, stopWriter } from './segments/write-queue.ts'
-import { ackableOffset, configureFlush, flushedOffset } from './state/ackable.ts'
+import { ackableOffset, configureFlush, flushedOffset, unmarkLoose } from './state/ackable.ts'
 import type { LeaderEpochs } from './state/epochs.ts'
 import { runExclusive, runExclusiveAfterWrites } from './state/exclusive.ts'
 import { failLog, isStopped } from './state/failure.ts'
@@ -253,9 +253,10 @@ export class PartitionLog {
     return this.#log.isUncompared
   }
 
-  /** The flag is stored in the background. */
+  /** The flag is stored in the background. Its end also ends recovery's suspicion of a lost end, which an idle log would keep. */
   markUncompared(isUncompared: boolean): void {
     const log = this.#log
+    if (!isUncompared) unmarkLoose(log)
     if (log.isUncompared === isUncompared) return
     log.isUncompared = isUncompared
     log.directory.durable.setMark('uncompared', isUncompared).catch((error: Error) => failLog(log, error))

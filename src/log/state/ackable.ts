@@ -29,7 +29,7 @@ export function progressed(log: LogState): void {
   const offset = flushedOffset(log)
   // A checkpoint must wait until the leader epochs are durable, because recovery does not rescan the records below it.
   if (log.epochWrites.count === 0) log.checkpoints.flushed(offset)
-  unmarkLoose(log, offset)
+  unmarkLoose(log)
   if (log.nextReached !== undefined) void log.shared.reachedEpochs.store(log, log.nextReached)
   log.listener.progressed()
 }
@@ -55,9 +55,10 @@ export function markLoose(log: LogState): void {
   )
 }
 
-function unmarkLoose(log: LogState, offset: number): void {
+/** Clears the flag `loose`, unless acknowledged records may still be unflushed. */
+export function unmarkLoose(log: LogState): void {
   const { loose } = log
-  if (loose.isWanted || !loose.isMarked || offset < loose.acknowledgedTo) return
+  if (loose.isWanted || !loose.isMarked || flushedOffset(log) < loose.acknowledgedTo) return
   loose.isMarked = loose.isDurable = false
   log.directory.durable.setMark('loose', false).catch((error: Error) => failLog(log, error))
 }

@@ -77,6 +77,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
       'the only holder returns with an empty disk during an unclean election, and the complete replica comes last',
       'apart minIsr=1 unclean=1: write; kill 3; write; kill 2; kill 1; wipe 1; start 3; start 1; start 2',
     ],
+    [
+      'a replica is in sync again after a torn write, gets no record, and is the only sound holder after the next crash',
+      'together seed=18286828: write; kill 3; torn 1; kill 2; wipe 3; start 1; start 2; start 3 +100; kill 1; kill 2; kill 3; nofolder 2',
+    ],
     ['a disk hangs while only a read of an index waits for it', 'apart compact=1: compact; kill 1; start 1; hang 1'],
     ['one voter has a new disk, and the disk of another hangs', 'together: write; kill 1; kill 3; wipe 3; start 3; start 1; hang 1'],
     [

@@ -106,6 +106,23 @@ describe('a torn tail', () => {
     })
   })
 
+  test('is suspected of a loss until the replica has caught up, also if no record follows', async () => {
+    const lab = new Lab(3)
+    await lab.run(async () => {
+      await lab.open()
+      lab.append(['a'])
+      await lab.acked()
+      await loseIndex(lab)
+      await lab.damage(FIRST, bytes => flip(bytes, bytes.length - 2))
+      await lab.open()
+      await lab.reopen()
+      expect(lab.loose).toBe(true)
+      lab.log.markUncompared(false)
+      await lab.reopen()
+      expect(lab.loose).toBe(false)
+    })
+  })
+
   test('may be longer than the limit of unflushed bytes if unflushed records were acknowledged', async () => {
     const lab = new Lab(3, { config: { flushMessages: 1000 } })
     await lab.run(async () => {
