@@ -119,11 +119,14 @@ export class NewestManifest {
   }
 
   async #add(manifest: Manifest): Promise<void> {
-    const [before, own] = [chainOf(manifest).at(-1), this.#restorePoint]
-    if (before !== undefined && (own == null || manifestName(before) !== manifestName(own.manifest)))
-      return this.#set(await readRestorePoint(this.#o.stores.store, manifest))
+    const { store } = this.#o.stores
+    const [chain, own] = [chainOf(manifest), this.restorePoint]
+    const ownAt = own === undefined ? -1 : chain.map(manifestName).indexOf(manifestName(own.manifest))
+    if (chain.length > 0 && ownAt === -1) return this.#set(await readRestorePoint(store, manifest))
+    // Each missed manifest is kept at once. If the store often fails, reading a long chain anew would never succeed.
+    for (const missed of chain.slice(ownAt + 1)) await this.#add(await readManifest(store, missed))
     await this.#keepName(manifest)
-    const catalogue: Catalogue = before === undefined ? new Map() : own!.catalogue
+    const catalogue: Catalogue = chain.length === 0 ? new Map() : this.#restorePoint!.catalogue
     applyChanges(catalogue, manifest)
     this.#publish({ manifest: headerOf(manifest), catalogue })
   }
