@@ -258,7 +258,7 @@ class SimulatedSite implements Site {
     store.faults = HEALTHY_STORE
     await this.#sleep(SETTLING_MS)
     const archive = await openArchive(this.office, { address: store.address, keyFile: this.#keyFile })
-    const halves = this.#halfCopiesOfExpired(await manifestNamesOf(archive.store))
+    const halves = this.#halvesOfExpired(await manifestNamesOf(archive.store))
     const { faults } = await verifyArchive(archive, { isNewestOnly: false }).finally(() => archive.store.close())
     // The store may have kept half of the newest manifest, and its writer has died before the next attempt.
     const [newest] = store.list({ prefix: MANIFESTS, limit: 1 }).objects
@@ -269,13 +269,15 @@ class SimulatedSite implements Site {
   }
 
   /**
-   * A clean-up deletes the copies of expired manifests first. If it fails after that, the self-check stores them again. The store may keep
-   * half of one, and the cluster may die before the next attempt. The manifest itself must be intact.
+   * If a clean-up has deleted only one of an expired manifest and its copy, the self-check stores that one again. The store may keep half
+   * of it, and the cluster may die before the next attempt.
    */
-  #halfCopiesOfExpired(manifests: readonly ManifestName[]): string[] {
+  #halvesOfExpired(manifests: readonly ManifestName[]): string[] {
     const sizeOf = (name: string): number => this.#store.contents.get(name)?.length ?? 0
     const expired = manifests.filter(({ timeMs }) => timeMs < this.#destroyedMs - this.#retentionMs).map(manifestName)
-    return expired.filter(name => sizeOf(copyName(name)) < sizeOf(name)).map(copyName)
+    const halves = (one: string, other: string): string[] =>
+      this.#store.contents.get(one) !== undefined && sizeOf(one) < sizeOf(other) ? [one] : []
+    return expired.flatMap(name => [...halves(copyName(name), name), ...halves(name, copyName(name))])
   }
 
   #restore(options: Omit<ArchiveRestore, 'archive'>): Promise<RestoreReport> {
