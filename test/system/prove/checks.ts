@@ -58,6 +58,17 @@ const SUITE_SUBJECTS: Readonly<Record<string, string[]>> = {
   'librdkafka-security': ['src/security'],
 }
 
+/** The folders of `fuzz` that only some simulators run. */
+const FOLDER_USERS: Readonly<Record<string, string[]>> = {
+  raft: ['raft'],
+  scripts: ['scripts'],
+  archive: ['archive'],
+  tiered: ['tiered'],
+  operators: ['archive', 'tiered'],
+  model: [],
+  search: [],
+}
+
 const core = (...harnesses: string[]) => ({ part: 'core', subject: [...PRODUCT, 'test/harness', ...harnesses] }) as const
 const other = (...subject: string[]) => ({ part: 'other', subject }) as const
 
@@ -69,7 +80,7 @@ function simulator(name: string, seedCount: number, what: string): Check {
     what,
     commands: [`node dist/fuzz/main.js ${name} --seeds $SEED..$((SEED + ${seedCount - 1})) --jobs 2 --twice 20 --all-branches`],
     unit: 'seeds',
-    ...core('fuzz', ...(name === 'scripts' ? [] : ['!fuzz/scripts'])),
+    ...core('fuzz', ...Object.entries(FOLDER_USERS).flatMap(([folder, users]) => (users.includes(name) ? [] : [`!fuzz/${folder}`]))),
   }
 }
 
