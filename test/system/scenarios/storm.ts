@@ -31,6 +31,8 @@ export const storm = scenario({ seed: 1, seconds: 120 }, async ({ seed, seconds,
   }
   await load.untilAcked()
   const records = await load.verify()
+  // A node that was demoted again and again may stay out of the ISR for ten minutes.
+  await cluster.untilInSync(11 * 60_000)
   // Duplicates need a new epoch, but not each new epoch makes some. So the epoch shows a bug much sooner.
   for (const { topic } of TOPICS) assert.equal(await producerEpoch(cluster, topic), 0, `the writer of ${topic} had to bump its epoch`)
   return { records, faults }
