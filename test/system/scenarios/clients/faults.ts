@@ -83,11 +83,23 @@ function failOldReads(cluster: Cluster, roles: Roles, workloads: readonly Worklo
     const heal = await failReads(cluster, id)
     for (const workload of workloads) workload.readAgain()
     return async () => {
+      if (hasStoppedAtTruncation(cluster.log(id))) {
+        await heal()
+        await cluster.kill(id)
+        return cluster.start(id)
+      }
       // Apache Kafka keeps its leader. Ottla's would have moved at the first read from the disk.
       assert(cluster.options.kafka !== undefined || (await roles.misplaced()).length > 0, 'no leader has moved while reads failed')
       await heal()
     }
   })
+}
+
+/** A former leader may have records that were never committed. By the manual, it stops if it cannot read the log that it must truncate. */
+export function hasStoppedAtTruncation(log: string): boolean {
+  const folder = /"event":"stopped on failure","cause":"EnvError: read \S*\/logs\/([^/]+)\//.exec(log)?.[1]
+  const truncations = log.matchAll(/"event":"cut a log to follow its leader".*"topic":"([^"]+)","partition":(\d+)/g)
+  return truncations.some(([, topic, partition]) => `${topic}-${partition}` === folder)
 }
 
 function shutDownVictim(cluster: Cluster, roles: Roles): Promise<void> {
