@@ -50,7 +50,7 @@ const API = ['src/protocol', 'src/broker/api', 'src/coordinators']
 const CHAOS_RUNS = ['src/products/chaos', 'bin/commands/chaos']
 const SCENARIOS = 'test/system/scenarios'
 /** The programs of other people's clients are in `compat`. */
-const CORE_SCENARIOS = [SCENARIOS, `!${SCENARIOS}/leaks`, `!${SCENARIOS}/deployments`, 'test/system/compat']
+const CORE_SCENARIOS = [SCENARIOS, ...['clients', 'leaks', 'deployments'].map(name => `!${SCENARIOS}/${name}`), 'test/system/compat']
 const CATCHING_TESTS = MUTANTS.map(({ caughtBy }) => caughtBy).filter(caughtBy => caughtBy.startsWith('test/'))
 /** The suites that test more than `API`. */
 const SUITE_SUBJECTS: Readonly<Record<string, string[]>> = {
@@ -150,7 +150,7 @@ const LISTED: readonly Check[] = [
     what: '13 client libraries under each kind of fault, with default and short timeouts; three of them also with TLS and logins. Cells with [known causes](../reference/clients-under-faults.md#known-causes) are left out',
     commands: [harness('scenario', 'clients'), harness('scenario', 'clients --secure --faults kill-3 rolling-restart')],
     unit: 'cells',
-    ...core(...CORE_SCENARIOS),
+    ...core(`${SCENARIOS}/clients`, `${SCENARIOS}/run.ts`, 'test/system/compat'),
   },
   {
     name: 'endurance',
