@@ -205,7 +205,8 @@ class SimulatedSite implements Site {
     const report = await this.#restoreNodes(atMs)
     const wantedMs = Math.min(atMs ?? nowMs, this.#calmEndMs ?? 0)
     if (report.timeMs > (atMs ?? nowMs)) throw new Error(`a restore to ${atMs} brought the later time ${report.timeMs}`)
-    if (wantedMs - report.consistentTimeMs! > this.intervalMs + ROUND_MS)
+    // A round in which a log was compacted is not consistent (src/archive/writing/copier.ts), so the one before it may count.
+    if (wantedMs - Math.min(report.timeMs, report.consistentTimeMs! + this.intervalMs) > this.intervalMs + ROUND_MS)
       throw new Error(`a healthy archive lacks ${wantedMs - report.consistentTimeMs!} ms before ${wantedMs}`)
     if (report.consistentTimeMs === null) throw new Error('the archive has lost its consistent manifests')
     if (atMs !== undefined) this.counts['restores to an earlier time']++
