@@ -89,6 +89,7 @@ describe('a cluster with faults keeps its guarantees', () => {
     [8571, 'a distant controller among slow disks'],
     [8843, 'a split vote'],
     [8913, 'a follower that fails each time it has rejoined'],
+    [33172713, 'a node that restarts while a quota refuses its writes'],
     [9161, 'a coordinator that is cut off while it loads'],
     [11567, 'controllers that resign before they have fenced a broker'],
     [12777, 'a broker that is cut off again and again for just under its session'],

@@ -315,7 +315,7 @@ export class ClusterNode {
   }
 
   #foundNoSpace(processNumber: number, reason: string): boolean {
-    if (this.#crowdedProcess === processNumber && reason.includes('no space left')) return true
+    if (this.#crowdedProcess === processNumber && /no space left|quota exceeded/.test(reason)) return true
     // Damaged bytes that cannot be set aside must not be deleted either, so the node stops, and tries again at its next start.
     if (reason.includes('/set-aside/') && reason.includes('ENOSPC')) return true
     const isRefused = this.#refusedProcess === processNumber && /ENOSPC|EDQUOT/.test(reason)
