@@ -69,6 +69,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(210785325, clusterPlanOf(210785325)))).toEqual([])
   })
 
+  test('liveness seed 33172713, in which a node restarts while a quota refuses its writes', async () => {
+    expect(reasonsOf(await simulate(33172713, livenessPlanOf(33172713)))).toEqual([])
+  })
+
   test('limping seed 561978255, in which a demoted leader stalls while only one follower is in sync', async () => {
     expect(reasonsOf(await simulate(561978255, limpingPlanOf(561978255)))).toEqual([])
   })
@@ -89,7 +93,6 @@ describe('a cluster with faults keeps its guarantees', () => {
     [8571, 'a distant controller among slow disks'],
     [8843, 'a split vote'],
     [8913, 'a follower that fails each time it has rejoined'],
-    [33172713, 'a node that restarts while a quota refuses its writes'],
     [9161, 'a coordinator that is cut off while it loads'],
     [11567, 'controllers that resign before they have fenced a broker'],
     [12777, 'a broker that is cut off again and again for just under its session'],
