@@ -115,6 +115,23 @@ test.each(['stop', 'power cut'] as const)('the search goes on after a %s of the 
   }),
 )
 
+test('an elected replica that restarts during the search also waits for brokers that are down by then', () =>
+  withPartition(async shop => {
+    await replaceDisk(shop)
+    shop.cluster.isolate(BEHIND, [FIRST])
+    await elect(shop)
+    await shop.pause(1000)
+    for (const id of [FIRST, BEHIND, COMPLETE]) await shop.end(id, 'kill')
+    shop.start(FIRST)
+    await shop.started()
+    await shop.pause(3000)
+    const { image, broker } = shop.cluster.node(FIRST)
+    expect(broker.replicas.serves(image.topics.get(TOPIC)!.topicId, 0)).toBe(false)
+    for (const id of [BEHIND, COMPLETE]) shop.start(id)
+    await shop.started()
+    await expectAllRecords(shop)
+  }))
+
 /** BEHIND is elected uncleanly and does some work. Then it restarts, and meets the two replicas with the dropped records. */
 async function meetDroppedRecords(shop: Shop, work: () => Promise<unknown>) {
   for (const id of [COMPLETE, FIRST]) await shop.end(id, 'stop')
