@@ -36,3 +36,7 @@ test("objects that were missing under an empty mount point do not count as damag
 test('a broker becomes the writer of the archive although many attempts have left their writer epochs, and reads fail', async () => {
   expect((await simulateArchive(1759255005)).failure).toBeUndefined()
 })
+
+test('read_committed skips an aborted record whose marker is in a segment that another leader has uploaded', async () => {
+  expect((await simulateTiered(97173319)).failure).toBeUndefined()
+})

@@ -4,7 +4,7 @@ import type { Clock } from '../../env/env.ts'
 import type { ObjectStore } from '../../env/objects.ts'
 import { tieredTopicsOf } from '../../metadata/image/image.ts'
 import { agreedEndOffset, partitionIn, segmentsOf } from '../format/catalogue.ts'
-import { readDescription } from '../format/description.ts'
+import { openAfter } from '../format/description.ts'
 import { unlessLost } from '../format/envelope.ts'
 import { findRestorePoint, type RestorePoint } from '../format/manifests.ts'
 import { readMetadata } from '../format/metadata.ts'
@@ -57,8 +57,7 @@ async function logOf(
   const last = found.at(-1)
   if (listed === undefined && last === undefined) return undefined
   const epochs = [...(listed?.epochs ?? []), ...found.flatMap(each => each.epochs)]
-  const described = before && (await unlessLost(readDescription(store, before)))
-  const stableOffset = last?.stableOffset ?? described?.stableOffset ?? startOffset
+  const stableOffset = last?.stableOffset ?? (await openAfter(store, before))[0]?.firstOffset ?? startOffset
   return {
     logStartOffset: listed?.logStartOffset ?? found[0]!.extent.baseOffset,
     endOffset: Math.min(stableOffset, last?.extent.endOffset ?? startOffset),

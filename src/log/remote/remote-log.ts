@@ -241,7 +241,8 @@ export class RemoteLog {
       const description = await this.describe(segment)
       add(description.aborted, segment.endOffset)
       offset = segment.endOffset
-      stableOffset = Math.min(description.stableOffset, offset)
+      // If the log uses only the start of the object, a transaction that ends in the rest of it is still open here.
+      if (description.endOffset === offset) stableOffset = description.stableOffset
     }
     return [...found.values()].sort((a, b) => a.firstOffset - b.firstOffset)
   }

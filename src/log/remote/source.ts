@@ -51,12 +51,15 @@ export interface RemoteSegment {
   foundDamaged?(): void
 }
 
+/** Describes the whole stored object, also if the log uses only some of its offsets. */
 export interface SegmentDescription {
+  /** The offset after the object's last batch. */
+  readonly endOffset: number
   /** The segment's sparse offset and time index, in offset order. */
   readonly index: readonly BatchPosition[]
   /** The aborted transactions whose marker lies in the segment, in the order of their markers. */
   readonly aborted: readonly AbortedTransaction[]
-  /** First offset of the oldest transaction that is still open at the segment's end. If none is open, the segment's end offset. */
+  /** First offset of the oldest transaction that is still open at `endOffset`. If none is open, `endOffset`. */
   readonly stableOffset: number
 }
 

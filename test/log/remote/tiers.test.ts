@@ -3,6 +3,7 @@ import { sleep } from '../../../src/env/env.ts'
 import type { RemoteLoad } from '../../../src/log/remote/remote-log.ts'
 import { KafkaError } from '../../../src/protocol/errors.ts'
 import { encodeBatch } from '../../../src/protocol/records.ts'
+import { encodeTxnMarker } from '../../../src/protocol/txn-marker.ts'
 import { recordOf, values } from '../lab.ts'
 import { TIERING, TieredLab } from './tiered-lab.ts'
 
@@ -30,6 +31,28 @@ function ended(load: RemoteLoad | KafkaError | undefined): Promise<void> {
   if (load === undefined || load instanceof KafkaError) throw new Error(`no load has begun: ${load}`)
   return new Promise(resolve => load.wait(resolve))
 }
+
+function beginTransaction({ log }: TieredLab): void {
+  const records = [recordOf('x')]
+  const open = encodeBatch({ records, codec: 0, producerId: 7, producerEpoch: 0, baseSequence: 0, transactional: true })
+  log.appendAsLeader(open, { leaderEpoch: 3, origin: 'client' })
+}
+
+test('an aborted transaction is found if the log changes to another copy between its record and its marker', () =>
+  withRemote(async lab => {
+    beginTransaction(lab)
+    const marker = encodeTxnMarker({ producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, committed: false, timestamp: 0 })
+    lab.log.appendAsLeader(marker, { leaderEpoch: 3, origin: 'coordinator' })
+    for (const value of ALL) lab.append([value], { leaderEpoch: 3 })
+    await lab.acked()
+    await lab.copy()
+    await lab.expireLocal()
+    const at = lab.copies.findIndex(({ description }) => description.aborted.length > 0)
+    const copy = lab.copies[at]!
+    lab.copies.splice(at, 1, { ...copy, endOffset: 31 }, { ...copy, key: 'of another leader', baseOffset: 31 })
+    expect(lab.log.localStartOffset).toBeGreaterThan(31)
+    expect(await lab.log.abortedWithin({ startOffset: 30, endOffset: 31 })).toMatchObject([{ firstOffset: 30, lastOffset: 31 }])
+  }))
 
 describe('local retention', () => {
   test('takes only segments with a copy, and the log start stays', () =>
@@ -62,15 +85,7 @@ describe('local retention', () => {
 
   test('keeps the records of a transaction until its marker has a copy too', () =>
     withRemote(async lab => {
-      const open = encodeBatch({
-        records: [recordOf('x')],
-        codec: 0,
-        producerId: 7,
-        producerEpoch: 0,
-        baseSequence: 0,
-        transactional: true,
-      })
-      lab.log.appendAsLeader(open, { leaderEpoch: 3, origin: 'client' })
+      beginTransaction(lab)
       for (const value of ALL) lab.append([value], { leaderEpoch: 3 })
       await lab.acked()
       await lab.copy()

@@ -76,7 +76,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
   {
     name: 'with tiered storage, the marker of an aborted transaction is looked for in one segment only',
     file: 'src/log/remote/remote-log.ts',
-    text: 'stableOffset = Math.min(description.stableOffset, offset)',
+    text: 'if (description.endOffset === offset) stableOffset = description.stableOffset',
     replacement: 'stableOffset = offset',
     caughtBy: 'test/log/remote/model.test.ts',
   },
