@@ -151,7 +151,9 @@ async function mend(
     if (archived === undefined || localStartOffset <= state.localStartOffset) continue
     const logStartOffset = Math.min(localStartOffset, Math.max(archived.logStartOffset, state.remoteStartOffset ?? state.localStartOffset))
     const put = archived.epochs.filter(({ startOffset }) => startOffset < localStartOffset)
-    const replaced = known.filter(({ epoch, startOffset }) => startOffset < localStartOffset && !put.some(each => each.epoch === epoch))
+    // If no remote records are left, only `meta` has the epoch of the first local ones.
+    const before = put.length === 0 ? [] : known.filter(({ startOffset }) => startOffset < localStartOffset)
+    const replaced = before.filter(({ epoch }) => !put.some(each => each.epoch === epoch))
     const durable = new DurableState(meta, logId(topicId, partition))
     await durable.setStart({ logStartOffset, localStartOffset }, { put, remove: replaced.map(({ epoch }) => epoch) })
     logger.log('warn', 'took the range of a log from the archive', { topic, partition, logStartOffset, localStartOffset })

@@ -48,6 +48,23 @@ test.each([
   }, SHORT),
 )
 
+test('a log that has no remote records left keeps its local ones, also those of an earlier leader epoch', () =>
+  withTiering(async tiered => {
+    const { archived, cluster } = tiered
+    await archived.createTopic('t', { configs: { ...TIERED, 'local.retention.bytes': '-2' } })
+    await archived.produce('t', numbers(30))
+    await cluster.stop(1)
+    await cluster.start(1)
+    await archived.produce('t', numbers(5, 30))
+    await loseMetadata(tiered, async () => {
+      await tiered.admin.deleteRecords([{ topic: 't', partition: 0, beforeOffset: 20 }])
+      await archived.sleep(10_000)
+    })
+    await cluster.start(1)
+    await archived.sleep(3000)
+    expect(await tiered.read(15, { offset: 20 })).toEqual(numbers(15, 20))
+  }, SHORT))
+
 test('if a recovery has lost a whole topic, the archive stays as it is, also after an outage and with a second node', () =>
   withTiering(async tiered => {
     const { archived, cluster } = tiered
