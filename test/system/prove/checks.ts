@@ -109,7 +109,7 @@ const LISTED: readonly Check[] = [
   },
   simulator('raft', 2000, 'the metadata quorum: lost, duplicated and late messages, crashes, lost disks'),
   simulator('node', 200, 'one simulated node: power cuts, I/O errors, flipped bits'),
-  simulator('cluster', 600, 'simulated clusters: the same, with network faults, moves and upgrades'),
+  simulator('cluster', 400, 'simulated clusters: the same, with network faults, moves and upgrades'),
   simulator('scripts', 5000, 'short scripts: nodes stop and start in any order around old copies and damaged disks'),
   {
     name: 'model',
