@@ -40,3 +40,7 @@ test('a broker becomes the writer of the archive although many attempts have lef
 test('read_committed skips an aborted record whose marker is in a segment that another leader has uploaded', async () => {
   expect((await simulateTiered(97173319)).failure).toBeUndefined()
 })
+
+test('an object that was missing during a short unmount does not count as damaged', async () => {
+  expect((await simulateTiered(97173506)).failure).toBeUndefined()
+})

@@ -190,6 +190,8 @@ export class SelfCheck {
       }
     }
     for (const extents of objects.values()) {
+      // The drive may have been unmounted for a moment, and have come back before `isInStore`.
+      if (extents.every(each => this.#isInNewest(each)) && (await this.#check(extents)).length === 0) continue
       const left = await this.#patch(extents)
       const isKnown = left.length > 0 && left.every(({ extent }) => this.#lost.has(placeOf(extent)))
       for (const { extent } of extents) this.#lost.delete(placeOf(extent))
