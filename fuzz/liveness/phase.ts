@@ -20,6 +20,8 @@ import { chooseVictims, type Victim } from './victims.ts'
 const POLL_MS = 100
 /** With two or more broken nodes, clients may wait this much longer. Only a single fault must heal within seconds. */
 const SEVERAL_FAULTS_MS = 60_000
+/** An election takes about this many flushes in a row. No leader or ISR changes before it has ended. */
+const ELECTION_FLUSHES = 10
 /** min.insync.replicas of the probed topics and of the internal ones. */
 const MIN_IN_SYNC = 2
 /** A record of this size does not pass a link that drops large packets. */
@@ -113,8 +115,9 @@ export class LivenessPhase {
     const { clock } = this.#env
     const beganMs = clock.now()
     const limit = `${Math.round(this.#limitMs)} ms`
-    const probeLimitMs = this.#limitMs + (this.#victims.length > 1 ? SEVERAL_FAULTS_MS : 0)
-    const { stalls } = this.#plan
+    const { stalls, breaksController, flushMs } = this.#plan
+    const slowElectionMs = breaksController ? ELECTION_FLUSHES * flushMs.amount : 0
+    const probeLimitMs = this.#limitMs + slowElectionMs + (this.#victims.length > 1 ? SEVERAL_FAULTS_MS : 0)
     /** A stall may hit a controller only at a later write. So each stalled node may resign once at any time. */
     const mayResign = new Set(stalls === undefined ? [] : this.#victims.map(({ node }) => node.id))
     const excusedMs = new Map<Probe, number>()

@@ -73,6 +73,10 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(reasonsOf(await simulate(33172713, livenessPlanOf(33172713)))).toEqual([])
   })
 
+  test('liveness seed 392546409, in which a demoted node with a slow disk becomes the controller and returns to the ISR', async () => {
+    expect(reasonsOf(await simulate(392546409, livenessPlanOf(392546409)))).toEqual([])
+  })
+
   test('limping seed 561978255, in which a demoted leader stalls while only one follower is in sync', async () => {
     expect(reasonsOf(await simulate(561978255, limpingPlanOf(561978255)))).toEqual([])
   })
