@@ -5,9 +5,10 @@
 import { codecOfSchemas } from '../../net/rpc/broker-message.ts'
 import * as batch from '../../protocol/batch.ts'
 import { KafkaError, NONE, REPLICA_NOT_AVAILABLE } from '../../protocol/errors.ts'
-import { bool, bytes, FIRST_OWN_TAG, i16, i32, i64, schema, uuid } from '../../protocol/schema.ts'
+import { arr, bool, bytes, FIRST_OWN_TAG, i16, i32, i64, schema, uuid } from '../../protocol/schema.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import type { Broker } from '../broker.ts'
+import { withAbortMarkers } from './expired-markers.ts'
 
 const OFFER = schema('offer of records', '0', {
   flex: 0,
@@ -22,6 +23,9 @@ const OFFER = schema('offer of records', '0', {
     records: bytes,
     /** The broker that makes the offer; -1 if its log is damaged, so that a comparison must go on waiting for other logs. */
     replicaId: i32.tag(FIRST_OWN_TAG, '0+', -1),
+    /** These two are the fields of `ExpiredMarkers`. */
+    splitOffset: i64.tag(FIRST_OWN_TAG + 1, '0+', -1),
+    keptProducerIds: arr(i64).tag(FIRST_OWN_TAG + 2, '0+'),
   },
 })
 const RESPONSE = schema('response to an offer of records', '0', {
@@ -45,7 +49,7 @@ export const OFFERED_RECORDS = codecOfSchemas(OFFER, RESPONSE)
 export type Offer = ReturnType<typeof OFFERED_RECORDS.request.decode>
 export type OfferResponse = ReturnType<typeof OFFERED_RECORDS.response.decode>
 
-export async function handleOffer({ replicas }: Broker, offer: Offer): Promise<OfferResponse> {
+export async function handleOffer({ replicas, env }: Broker, offer: Offer): Promise<OfferResponse> {
   const refused = {
     errorCode: REPLICA_NOT_AVAILABLE,
     epoch: -1,
@@ -63,7 +67,8 @@ export async function handleOffer({ replicas }: Broker, offer: Offer): Promise<O
   if (!needsReplica) replica.offeredBy(offer.replicaId)
   const { epoch, endOffset: epochEndOffset } = log.epochs.endOffsetFor(Math.min(offer.epoch, log.epochs.latestEpoch))
   try {
-    return { errorCode: NONE, epoch, epochEndOffset, needsReplica, ...(await take(replica, offer)), logEndOffset: log.logEndOffset }
+    const taken = await take(replica, offer, env.clock.wallTime())
+    return { errorCode: NONE, epoch, epochEndOffset, needsReplica, ...taken, logEndOffset: log.logEndOffset }
   } catch (error) {
     // The log is unreadable, and has already reported the error.
     if (error instanceof KafkaError) return refused
@@ -71,7 +76,8 @@ export async function handleOffer({ replicas }: Broker, offer: Offer): Promise<O
   }
 }
 
-async function take(replica: LocalReplica, { offset, records }: Offer): Promise<Pick<OfferResponse, 'sameOffset' | 'isTaken'>> {
+async function take(replica: LocalReplica, offer: Offer, timestamp: number): Promise<Pick<OfferResponse, 'sameOffset' | 'isTaken'>> {
+  const { offset, records } = offer
   const { log, leaderEpoch } = replica
   let [p, sameOffset] = [0, offset]
   for (; p + batch.BATCH_HEADER_BYTES <= records.length && sameOffset < log.logEndOffset; p += batch.batchSize(records, p)) {
@@ -79,8 +85,10 @@ async function take(replica: LocalReplica, { offset, records }: Offer): Promise<
     sameOffset = batch.lastOffset(records, p) + 1
   }
   if (replica.leaderEpoch !== leaderEpoch || replica.acksAllRefusal !== NONE) return { sameOffset, isTaken: false }
-  if (p < records.length && sameOffset === log.logEndOffset) {
-    const result = replica.appendOffered(records.subarray(p))
+  const continuesLog = p < records.length && sameOffset === log.logEndOffset
+  const batches = continuesLog ? withAbortMarkers(log, records.subarray(p), { ...offer, timestamp }) : undefined
+  if (batches !== undefined) {
+    const result = replica.appendOffered(batches)
     if (!result.ok) return { sameOffset, isTaken: false }
     sameOffset = result.lastOffset + 1
   }

@@ -4,6 +4,7 @@
 // - The leader takes them at their offsets, unless it has other records there.
 // - If the cluster has waited for this replica, they stay in the log, and the controller raises the leader epoch above theirs.
 // - All others go to `logs/set-aside`.
+import { NO_EXPIRED_MARKERS } from '../../broker/between-brokers/expired-markers.ts'
 import { requestFromPeer } from '../../broker/between-brokers/messenger.ts'
 import type { Offer, OfferResponse } from '../../broker/between-brokers/offered-records.ts'
 import type { Orphan } from '../../broker/transactions/orphans.ts'
@@ -20,7 +21,7 @@ import type { Lifetime } from '../lifetime.ts'
 import type { Member } from '../membership/member.ts'
 import { type Cut, forgetSplit, type SplitNote, writeSplit } from './other-history.ts'
 import { RestartNeeded } from './restarts.ts'
-import { orphansOf, storeOrphans } from './split-transactions.ts'
+import { expiredMarkersOf, orphansOf, storeOrphans } from './split-transactions.ts'
 
 /** The longest wait for leaders that can take records. Their brokers may be starting too, and then wait for a replica that is down. */
 const LEADERS_MS = COMPARISON_MS + 5000
@@ -173,7 +174,7 @@ async function offer(member: Member, { replica, commonEpoch, isDamaged }: Tail, 
   const replicaId = isDamaged ? -1 : member.identity.nodeId
   const ask = async (part: Partial<Offer>) => {
     const request = { topicId, partition, replicaId, epoch: -1, offset: 0, records: Buffer.alloc(0), ...part }
-    const answer = await requestFromPeer(member.others?.network.peers, brokerId, 'offeredRecords', request)
+    const answer = await requestFromPeer(member.others?.network.peers, brokerId, 'offeredRecords', { ...NO_EXPIRED_MARKERS, ...request })
     return answer?.errorCode === NONE ? answer : undefined
   }
   // As in replication: the logs are equal up to the end of the last epoch that both have.
@@ -185,9 +186,10 @@ async function offer(member: Member, { replica, commonEpoch, isDamaged }: Tail, 
     isCommon = answer.epoch >= epoch
     epoch = epochUpTo(log, answer.epoch)
   }
+  const expired = await expiredMarkersOf(log, startOffset)
   for (let offset = startOffset; ;) {
     const slice = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: OFFER_BYTES, minOneBatch: true, withEmpty: true })
-    const answer = await ask({ epoch: MAX_EPOCH, offset, records: Buffer.concat(slice.chunks) })
+    const answer = await ask({ epoch: MAX_EPOCH, offset, records: Buffer.concat(slice.chunks), ...expired })
     if (answer === undefined) return undefined
     if (slice.sizeBytes === 0 || answer.sameOffset < slice.nextOffset) return { ...answer, startOffset }
     offset = slice.nextOffset

@@ -1,11 +1,13 @@
 // After a split of the metadata, the cluster takes over each log by itself (split-logs.ts). So it may get the records of a transaction
 // without their marker, and without a coordinator that would write one. Consumers with read_committed would stop there for ever.
 // The broker that gave up its history stores these transactions, and asks the leaders to end them (src/broker/transactions/orphans.ts).
+import { type ExpiredMarkers, NO_EXPIRED_MARKERS } from '../../broker/between-brokers/expired-markers.ts'
 import type { Broker } from '../../broker/broker.ts'
 import type { Orphan } from '../../broker/transactions/orphans.ts'
 import type { Kv, Timer } from '../../env/env.ts'
 import { readProducerBatch } from '../../log/batches/producer-batch.ts'
-import { batchSize } from '../../protocol/batch.ts'
+import type { PartitionLog } from '../../log/partition-log.ts'
+import * as batch from '../../protocol/batch.ts'
 import type { LocalReplica } from '../../replication/local-replica.ts'
 import { newerError, pack, unpack } from '../../util/pack.ts'
 import type { Uuid } from '../../util/uuid.ts'
@@ -19,23 +21,47 @@ const POLL_MS = 1000
 
 /**
  * One entry for each transactional producer, if the cluster gets this log only up to `endOffset`. A transaction that is open there commits
- * if the rest of the log commits it. Producers without one count too, because their coordinator may have lost their epoch.
+ * if the rest of the log commits it, and aborts if its marker may have expired. Producers without one count too, because their
+ * coordinator may have lost their epoch.
  */
 export async function orphansOf({ topicId, partition, log }: LocalReplica, endOffset: number): Promise<Orphan[]> {
   const results = new Map<number, boolean>()
-  for (let offset = Math.max(endOffset, log.localStartOffset); offset < log.logEndOffset;) {
-    const slice = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, minOneBatch: true, withEmpty: true })
-    if (slice.sizeBytes === 0) break
-    const batches = Buffer.concat(slice.chunks)
-    for (let p = 0; p < batches.length; p += batchSize(batches, p)) {
-      const marker = readProducerBatch(batches, p)
-      if (marker?.type === 'marker' && !results.has(marker.producerId)) results.set(marker.producerId, !marker.aborts)
-    }
-    offset = slice.nextOffset
+  const { keptProducerIds } = await expiredMarkersOf(log, endOffset)
+  /** The producers whose next marker is certain to be that of the transaction that is open at `endOffset`. */
+  const certain = new Set(keptProducerIds)
+  let [nextOffset, mayLackMarker] = [endOffset, false]
+  for await (const b of batchesOf(log, endOffset, log.logEndOffset)) {
+    mayLackMarker ||= nextOffset < Math.min(batch.baseOffset(b, 0), log.removals.endOffset)
+    nextOffset = batch.lastOffset(b, 0) + 1
+    const it = readProducerBatch(b, 0)
+    if (it === undefined || results.has(it.producerId)) continue
+    if (!mayLackMarker) certain.add(it.producerId)
+    if (it.type === 'marker') results.set(it.producerId, !it.aborts && certain.has(it.producerId))
   }
   for (const { producerId, transactionFirstOffset, coordinatorEpoch } of log.producers.producers.values())
     if ((transactionFirstOffset >= 0 || coordinatorEpoch >= 0) && !results.has(producerId)) results.set(producerId, false)
   return [...results].map(([producerId, commits]) => ({ topicId, partition, producerId, endOffset, commits }))
+}
+
+/** Reads the whole log up to `splitOffset`, but only if compaction has removed a marker or a tombstone after it. */
+export async function expiredMarkersOf(log: PartitionLog, splitOffset: number): Promise<ExpiredMarkers> {
+  if (log.removals.endOffset <= splitOffset) return NO_EXPIRED_MARKERS
+  const kept = new Set<number>()
+  for await (const b of batchesOf(log, 0, splitOffset)) {
+    if (batch.isControl(b, 0)) kept.delete(batch.producerId(b, 0))
+    else if (batch.isTransactional(b, 0)) kept.add(batch.producerId(b, 0))
+  }
+  return { splitOffset, keptProducerIds: [...kept] }
+}
+
+async function* batchesOf(log: PartitionLog, startOffset: number, endOffset: number): AsyncGenerator<Buffer> {
+  for (let offset = Math.max(startOffset, log.localStartOffset); offset < endOffset;) {
+    const slice = await log.read({ offset, endOffset, maxBytes: READ_BYTES, minOneBatch: true, withEmpty: true })
+    if (slice.sizeBytes === 0) return
+    const bytes = Buffer.concat(slice.chunks)
+    for (let p = 0; p < bytes.length;) yield bytes.subarray(p, (p += batch.batchSize(bytes, p)))
+    offset = slice.nextOffset
+  }
 }
 
 /** Those of an interrupted start stay, and come first: their markers may be cut by now. */

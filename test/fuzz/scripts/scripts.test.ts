@@ -93,6 +93,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
     ['five brokers lose their power', 'together brokers=5 voters=5 replicas=5: write; burst @3; blackout'],
     ['a replica misses a tombstone', 'apart compact=1: write; write; kill 3; delete; compact; start 3'],
     ['a replica misses an abort marker', 'together compact=1: begin; kill 3; abort; compact; compact; start 3'],
+    [
+      'a leader takes the records of another history, whose abort marker has expired',
+      'together compact=1: copy 1; begin; abort +0; kill 3; compact; begin; kill 2; kill 1; restore 1; start 1; start 3; commit',
+    ],
     ['keys are deleted and compacted', 'apart compact=1: burst; delete; write; compact; kill 1'],
   ])('%s', async (_, line) => {
     const { script, findings, recordCount } = await play(parseScript(line))
