@@ -129,6 +129,8 @@ export class Replicas implements Lease {
   #lastLeaseMs = Number.NEGATIVE_INFINITY
   #leaseWatch: Timer | undefined
   #isOutdated = false
+  /** The replicas that have moved to other brokers during `keepingMovedLogs`. Undefined at all other times. */
+  #moved: Set<Slot> | undefined
   #stalledIds: readonly number[] = []
   #tick: Timer | undefined
   #closed = false
@@ -205,6 +207,20 @@ export class Replicas implements Lease {
     return verdicts
   }
 
+  /** Runs a task that may need the records of every log. A replica that moves away meanwhile is deleted only if the task succeeds. */
+  async keepingMovedLogs<T>(task: () => Promise<T>): Promise<T> {
+    const moved = new Set<Slot>()
+    this.#moved = moved
+    const result = await task()
+    this.#moved = undefined
+    const { topicsById } = this.#options.world.image()
+    for (const slot of moved) {
+      const state = topicsById.get(slot.topicId)?.partitions[slot.partition]
+      if (state !== undefined && !this.#isOurs(state)) this.#want(slot, undefined)
+    }
+    return result
+  }
+
   /** Must be called for every committed change, in order, after it is applied to the image. */
   apply(changes: readonly ImageChange[]): void {
     for (const change of changes) {
@@ -215,7 +231,7 @@ export class Replicas implements Lease {
           break
         case 'partitionChanged':
           if (this.#isOurs(change.partition)) this.#partitionChanged(change)
-          else if (this.#isOurs(change.previous)) this.#want(this.#slotFor(change.topic, change.previous!), undefined)
+          else if (this.#isOurs(change.previous)) this.#movedAway(this.#slotFor(change.topic, change.previous!))
           break
         case 'topicDeleted':
           this.#settings.delete(change.topic.name)
@@ -514,6 +530,11 @@ export class Replicas implements Lease {
     // Before the registration, the report that has won came from an earlier process.
     if (previous !== undefined && this.#brokerEpoch !== -1 && hasWon(nodeId, previous, partition)) slot.replica?.takeover.endDoubt()
     this.#want(slot, partition)
+  }
+
+  #movedAway(slot: Slot): void {
+    if (this.#moved === undefined) this.#want(slot, undefined)
+    else this.#moved.add(slot)
   }
 
   #want(slot: Slot, state: PartitionImage | undefined): void {

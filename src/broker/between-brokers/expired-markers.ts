@@ -8,7 +8,7 @@ import type { PartitionLog } from '../../log/partition-log.ts'
 import * as batch from '../../protocol/batch.ts'
 import { encodeTxnMarker } from '../../protocol/txn-marker.ts'
 
-/** What the sender says about a log that may lack markers. */
+/** The sender's description of a log that may lack markers. */
 export interface ExpiredMarkers {
   /** Where the two logs split; -1 if the sender has all markers from there on. */
   readonly splitOffset: number

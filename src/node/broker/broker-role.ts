@@ -334,8 +334,11 @@ function openBroker(
 async function recover(env: Env, o: BrokerRoleOptions, { replicas }: Serving): Promise<Recovered> {
   const { incarnationId, publisher, others } = o.member
   const memory = others === undefined ? undefined : await DirectoryMemory.open(o.meta, incarnationId)
-  const found = await replicas.openAll(publisher.image)
-  const judged = memory === undefined ? { verdicts: found } : await judgeLogs(env, { ...o, replicas, memory }, found)
+  // The logs may have records of another history of the metadata, which no other broker has yet.
+  const judged = await replicas.keepingMovedLogs(async () => {
+    const found = await replicas.openAll(publisher.image)
+    return memory === undefined ? { verdicts: found } : judgeLogs(env, { ...o, replicas, memory }, found)
+  })
   others?.network.onRequest(RPC_FETCH, (payload, from) => replicas.handleFollowerFetch(payload, from))
   others?.network.onNotice(RPC_ACK, (payload, from) => replicas.handleAcks(payload, from))
   return { memory, ...judged }

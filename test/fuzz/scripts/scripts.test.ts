@@ -97,6 +97,10 @@ describe('every acknowledged record stays, and no operator is needed', () => {
       'a leader takes the records of another history, whose abort marker has expired',
       'together compact=1: copy 1; begin; abort +0; kill 3; compact; begin; kill 2; kill 1; restore 1; start 1; start 3; commit',
     ],
+    [
+      'a replica moves away while it offers the records of another history',
+      'together: copy 1; kill 3; write; kill 2; kill 1; restore 1; start 1; start 3; remove 2',
+    ],
     ['keys are deleted and compacted', 'apart compact=1: burst; delete; write; compact; kill 1'],
   ])('%s', async (_, line) => {
     const { script, findings, recordCount } = await play(parseScript(line))
