@@ -4,7 +4,7 @@ import { maxTimestamp, recordCount } from '../../src/protocol/batch.ts'
 import { SLOW_DISK_PAUSE } from '../../src/replication/high-watermarks.ts'
 import { type Election, electionBetween } from '../branches.ts'
 import type { Machine, PartitionState, ScriptCluster } from './cluster.ts'
-import { type Harm, intactBatches, isTorn } from './disks.ts'
+import { type Harm, hasSetAside, intactBatches, isTorn } from './disks.ts'
 import { type Limit, limitOf } from './limits.ts'
 
 const REVIEW_MS = 250
@@ -68,6 +68,8 @@ export class Ledger {
   /** True once the operator has allowed unclean elections. */
   allowsUnclean: boolean
   readonly #cluster: ScriptCluster
+  /** The nodes that have given up their history of the metadata, until they have started. */
+  readonly #yieldedIds = new Set<number>()
   /** The time of the last fault, or of the last change of the metadata. */
   #calmSinceMs = 0
 
@@ -78,7 +80,12 @@ export class Ledger {
     cluster.world.logListeners.push((event, fields, host) => {
       const nodeId = () => cluster.machines.find(({ node }) => node.host === host)!.id
       if (event === 'met another history of the metadata') this.dissenterIds.add(nodeId())
-      if (event === 'gave up its history of the metadata') this.dissenterIds.clear()
+      if (event === 'gave up its history of the metadata') {
+        this.dissenterIds.clear()
+        this.#yieldedIds.add(nodeId())
+      }
+      if (event === 'started node') this.#yieldedIds.delete(nodeId())
+      if (event === 'set aside an unknown log' && this.#yieldedIds.has(nodeId())) this.#movedAway(String(fields!['folder']), nodeId())
       const partition = this.partitions.get(`${fields?.['topic']}-${fields?.['partition']}`)
       if (partition === undefined) return
       if (event === 'set aside records of another history') {
@@ -272,6 +279,14 @@ export class Ledger {
     const limit = wasWritten || partition.state.isr.length < partition.state.minIsr ? 'twoHistories' : undefined
     // The limit of 10 s is for nodes that lack only records.
     for (const batch of later) if (batch.limit === undefined || batch.limit === 'late') batch.limit = limit
+  }
+
+  /** A node has given up its history of the metadata, and has set a log aside without an offer. */
+  #movedAway(name: string, nodeId: number): void {
+    const partition = this.partitions.get(name)
+    if (partition === undefined || partition.state.replicas.includes(nodeId)) return
+    for (const batch of partition.batches.values())
+      if (batch.keepers.length === 0 && hasSetAside(this.#cluster.machine(nodeId).node, batch.timestamp)) batch.limit ??= 'movedAway'
   }
 
   /** A node has given up its history of the metadata, and the leader has taken a compacted log from this offset on. */

@@ -11,6 +11,7 @@ export const LIMITS = {
   damagedLog: 'without another in-sync replica',
   unclean: 'Records that the new leader lacks leave the topic',
   twoHistories: 'The leaders take its newer records at their old offsets, unless clients have written to that partition meanwhile',
+  movedAway: 'If the partition has moved off that node meanwhile, its log is set aside',
   olderHistory: 'The brokers wait for the missing voter, and nothing is lost',
   expiredTombstone: 'keys that were deleted since the split may be back',
   recovered: 'If the replica was out of sync, acknowledged records may be missing',

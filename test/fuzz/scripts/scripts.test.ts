@@ -136,6 +136,7 @@ describe('a loss or an outage that the manual allows is counted under its senten
     [['noController', 'lastCopy'], 'together: write; kill 3; write; kill 2; kill 1; wipe 1; wipe 2'],
     [['noController'], 'together: write; copy 1; copy 2; write; stop 1; stop 2; stop 3; restore 1; restore 2; start 3'],
     [['twoHistories'], 'together: write; kill 3; copy 1; minisr; minisr; write; kill 2; kill 1; restore 1; start 1; start 3; wait; write'],
+    [['movedAway'], 'together partitions=3 seed=171: copy 1; kill 3; write; kill 2; kill 1; restore 1; start 1; start 3; remove 2'],
     [['olderHistory'], 'apart voters=3: copy 6; kill 4; kill 5; kill 6; restore 6; start 4; start 6; write'],
     [['olderHistory'], 'apart voters=3: copy 6; kill 4; kill 5; kill 3; kill 6; restore 6; start 4; start 6; write'],
     [['expiredTombstone'], 'together compact=1: write; copy 1; kill 3; delete; compact; kill 2; kill 1; restore 1; start 3; start 1'],
