@@ -13,7 +13,7 @@ export interface ExpiredMarkers {
   /** Where the two logs split; -1 if the sender has all markers from there on. */
   readonly splitOffset: number
   /** The producers whose transaction is open at `splitOffset`, and still has a batch before it in the sender's log. */
-  readonly keptProducerIds: readonly number[]
+  readonly keptProducerIds: number[]
 }
 
 export const NO_EXPIRED_MARKERS: ExpiredMarkers = { splitOffset: -1, keptProducerIds: [] }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { NO_EXPIRED_MARKERS } from '../../../src/broker/between-brokers/expired-markers.ts'
 import {
   BROKER_MESSAGES,
   type BrokerMessage,
@@ -71,12 +72,16 @@ const EXAMPLES: { readonly [N in MessageName]: readonly (readonly [RequestTo<N>,
   ],
   offeredRecords: [
     [
-      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch'), replicaId: -1 },
+      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch'), replicaId: -1, ...NO_EXPIRED_MARKERS },
       { errorCode: 0, epoch: 2, epochEndOffset: 8, logEndOffset: 12, sameOffset: 12, isTaken: true, needsReplica: false },
     ],
     [
-      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch'), replicaId: 3 },
+      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch'), replicaId: 3, ...NO_EXPIRED_MARKERS },
       { errorCode: 0, epoch: 2, epochEndOffset: 8, logEndOffset: 8, sameOffset: 8, isTaken: false, needsReplica: true },
+    ],
+    [
+      { topicId, partition: 1, epoch: 3, offset: 8, records: Buffer.from('batch'), replicaId: 3, splitOffset: 8, keptProducerIds: [7] },
+      { errorCode: 0, epoch: 2, epochEndOffset: 8, logEndOffset: 12, sameOffset: 12, isTaken: true, needsReplica: false },
     ],
   ],
   endOrphan: [[{ topicId, partition: 1, producerId: 7, endOffset: 8, commits: true }, { isEnded: true }]],
