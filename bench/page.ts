@@ -25,7 +25,7 @@ const ROWS_BY_CELL: Readonly<Record<string, readonly string[]>> = {
   'large-failover': CLIENTS,
   python: ['first', 'next'],
   java: ['next', 'container'],
-  latency: ['flushed.p99'],
+  latency: ['flushed.p99', 'paged.p99'],
   produce: ['flushed.cpu', 'paged.cpu'],
   'produce-small': RATE_AND_CPU,
   consume: ['cpu'],
