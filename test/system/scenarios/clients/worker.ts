@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AgentProcess } from '../../../harness/process.ts'
 import type { Step, Worker } from './judge.ts'
-import type { Client, ClientOptions, OutgoingRecord } from './programs/protocol.ts'
+import type { Client, ClientOptions } from './programs/protocol.ts'
 
 type Identity = Pick<Worker, 'name' | 'role' | 'streams' | 'timeoutsMs'>
 
@@ -41,7 +41,7 @@ export class RunningWorker implements Worker {
       const name = `${this.name}-${++this.#clientCount}`
       const call = <T>(op: string, fields?: object) => this.#call(op, { name, ...fields }) as Promise<T>
       const client: Client = {
-        send: (record: OutgoingRecord) => call('send', record),
+        send: request => call('send', request),
         poll: () => call('poll'),
         begin: () => call('begin'),
         sendOffsets: () => call('sendOffsets'),

@@ -121,7 +121,7 @@ export class Workload {
       for (let turn = 0; !isBroken && !isOver(); turn++) {
         const partition = partitions[turn % partitions.length]!
         const id = `${worker.streams[partition]}#${++this.#count}`
-        const outcome = this.#send(client, { id, producer, topic: this.input, partition }).then(
+        const outcome = this.#send(client, [{ id, producer, topic: this.input, partition }]).then(
           offset => {
             this.#note({ type: 'acked', id, offset })
             worker.reach(id)
@@ -186,10 +186,13 @@ export class Workload {
     const offsets = new Map<string, number>()
     const sendAll = async (all: readonly Pick<Sent, 'id' | 'partition' | 'source'>[]) => {
       const sends: Promise<unknown>[] = []
-      for (const each of all) {
-        offsets.set(each.id, -1)
-        const sent = this.#send(client, { ...each, producer, topic: this.output!, transaction })
-        sends.push(sent.then(offset => offsets.set(each.id, offset)))
+      // With one round trip for each record, a backlog would take longer than a transaction may.
+      const requests = this.#traits.sendsInTurn ? Map.groupBy(all, ({ partition }) => partition).values() : all.map(each => [each])
+      for (const batch of requests) {
+        const setOffsets = (first: number) => batch.forEach(({ id }, i) => void offsets.set(id, first === -1 ? -1 : first + i))
+        setOffsets(-1)
+        const outgoing = batch.map(each => ({ ...each, producer, topic: this.output!, transaction }))
+        sends.push(this.#send(client, outgoing).then(setOffsets))
         if (this.#traits.sendsInTurn) await sends.at(-1)
       }
       await Promise.all(sends)
@@ -220,9 +223,11 @@ export class Workload {
     return [...records.map(({ value }) => value), ...offsets.keys()]
   }
 
-  #send(client: Client, sent: Omit<Sent, 'type' | 'acks' | 'idempotent'>): Promise<number> {
-    this.#note({ ...sent, type: 'sent', acks: -1, idempotent: !this.#traits.isAtLeastOnce })
-    return client.send({ topic: sent.topic, partition: sent.partition, value: sent.id })
+  /** @param batch  records of one partition */
+  #send(client: Client, batch: readonly Omit<Sent, 'type' | 'acks' | 'idempotent'>[]): Promise<number> {
+    for (const sent of batch) this.#note({ ...sent, type: 'sent', acks: -1, idempotent: !this.#traits.isAtLeastOnce })
+    const { topic, partition, id: value } = batch[0]!
+    return client.send({ topic, partition, value, ...(batch.length > 1 && { more: batch.slice(1).map(({ id }) => id) }) })
   }
 
   #note(event: HistoryEvent): void {

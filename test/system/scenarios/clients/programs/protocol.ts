@@ -38,14 +38,20 @@ export interface OutgoingRecord {
   readonly value: string
 }
 
+/** Only a library that sends in turn gets `more`, and only in a transaction. */
+export interface SendRequest extends OutgoingRecord {
+  /** The values of further records for the same request. */
+  readonly more?: readonly string[]
+}
+
 export interface PolledRecord extends OutgoingRecord {
   readonly offset: number
 }
 
 /** All operations but `open`, whose fields are the `ClientOptions`. A client whose `open` failed is closed too. */
 export interface Client {
-  /** @returns the offset; -1 if the library does not report it */
-  send(record: OutgoingRecord): Promise<number>
+  /** @returns the offset of the first record; -1 if the library does not report it */
+  send(request: SendRequest): Promise<number>
   /** May wait until there are records. Fails only if the consumer does not go on by itself. */
   poll(): Promise<PolledRecord[]>
   begin(): Promise<unknown>

@@ -68,8 +68,9 @@ await serve(({ name, bootstrap, group, topics = [], transactionalId, short }) =>
       await consumer.subscribe({ topics: [...topics], fromBeginning: true })
       await consumer.run({ autoCommit: transactionalId === undefined, eachBatch: ({ batch }) => batches.offer(batch) })
     },
-    async send({ topic, partition, value }) {
-      const request = { topic, messages: [{ partition, value }], ...(short && { timeout: short.requestMs }) }
+    async send({ topic, partition, value, more = [] }) {
+      const messages = [value, ...more].map(each => ({ partition, value: each }))
+      const request = { topic, messages, ...(short && { timeout: short.requestMs }) }
       const [stored] = await (transaction ?? producer).send(request)
       return Number(stored?.baseOffset ?? -1)
     },

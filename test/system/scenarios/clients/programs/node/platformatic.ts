@@ -60,8 +60,9 @@ await serve(({ name, bootstrap, group, topics, transactionalId, short }) => {
       stream = await consumer.consume({ topics, mode: 'committed', fallbackMode: 'earliest', autocommit: false })
       messages = stream[Symbol.asyncIterator]()
     },
-    async send({ topic, partition, value }) {
-      const { offsets } = await (transaction ?? producer).send({ messages: [{ topic, partition, value }], acks: -1 })
+    async send({ topic, partition, value, more = [] }) {
+      const messages = [value, ...more].map(each => ({ topic, partition, value: each }))
+      const { offsets } = await (transaction ?? producer).send({ messages, acks: -1 })
       return Number(offsets?.[0]?.offset ?? -1)
     },
     async poll() {

@@ -2,11 +2,11 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import type { Client, ClientOptions, OutgoingRecord, PolledRecord } from '../protocol.ts'
+import type { Client, ClientOptions, PolledRecord, SendRequest } from '../protocol.ts'
 
 type NodeClient = Client & { open(): Promise<void> }
 type NamedOptions = ClientOptions & { readonly name: string }
-type Request = NamedOptions & OutgoingRecord & { readonly id: number; readonly op: keyof NodeClient }
+type Request = NamedOptions & SendRequest & { readonly id: number; readonly op: keyof NodeClient }
 
 /** Loads the library that the arguments name: a folder, and a package as seen from there. */
 export const loadLibrary = <T>(): T => createRequire(join(process.argv[2]!, 'package.json'))(process.argv[3]!) as T
