@@ -80,6 +80,22 @@ export const EXCUSES: readonly Excuse[] = [
       '**librdkafka hangs in `send_offsets_to_transaction`** if the coordinator of the group leaves the metadata before the producer has found the next one (`rd_kafka_coord_req_fsm` in `rdkafka_coord.c`). Ottla lists a broker that has gone for 10 s more. That is too short for a request that waits at a paused broker, and for a producer that sends no offsets in that time. A producer that loses all its connections, which can happen while two nodes are down, forgets the brokers by itself.',
   },
   {
+    libraries: ['java-4.4'],
+    profile: 'short',
+    faults: ['pause-40'],
+    kinds: ['producer stalled'],
+    reason:
+      "**Java's producer can keep trying a paused leader** if it has no connection to another broker. Each timeout of a new connection counts as a failed update of the metadata, and the producer connects to that leader again before the next update is due (`handleServerDisconnect` in `NetworkClient.java`).",
+  },
+  {
+    libraries: ['kafkajs'],
+    profile: 'short',
+    faults: ['shut-down-40'],
+    kinds: ['copier stalled'],
+    reason:
+      '**kafkajs slows down in transactions while a broker is down.** It looks for its coordinator at a random broker of its last metadata, and doubles its pause each time that it picks the stopped one (`withBroker` in `cluster/brokerPool.js`). On Apache Kafka that follows a shutdown. On Ottla it also follows a crash, because the metadata list that broker for 10 s more. A low `retry.maxRetryTime` limits the pause.',
+  },
+  {
     broker: 'kafka',
     libraries: ['kafkajs', 'franz-go-1.21'],
     kinds: ['lost', 'inconsistent offset'],
