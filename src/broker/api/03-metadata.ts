@@ -59,18 +59,20 @@ export const metadata = handler(Metadata, {
 })
 
 /**
- * Returns the brokers to list in Metadata, including recently fenced brokers. Ottla's own client gets only live brokers, because it uses
- * this list to abandon an unresponsive broker quickly.
+ * Returns the brokers to list in Metadata. Recently fenced brokers are included for any client that may be librdkafka, whose bindings each
+ * send their own software name. Two kinds of client get only live brokers:
+ * - Ottla's own client, because it uses this list to abandon an unresponsive broker quickly.
+ * - Clients without a name, such as kafkajs. It keeps the list for five minutes, and sends requests to random brokers of it.
  */
 function brokersFor(
   broker: Broker,
   request: Request,
-  { session, connection: { listenerName } }: RequestContext,
+  { session: { software }, connection: { listenerName } }: RequestContext,
 ): readonly BrokerEndpoint[] {
   const unfenced = broker.liveEndpoints(listenerName)
   // librdkafka forgets each broker that is not listed. After an empty list, it may never connect again.
   const live = unfenced.length > 0 ? unfenced : broker.endpointsOf([broker.nodeId], listenerName)
-  if (session.software?.name === CLIENT_SOFTWARE.clientSoftwareName || !isQuick(broker.startConfig)) return live
+  if (software === undefined || software.name === CLIENT_SOFTWARE.clientSoftwareName || !isQuick(broker.startConfig)) return live
   // Producers and consumers name their topics. Admin tools do not, and would send requests to a broker that was stopped on purpose.
   const withStopped = (request.topics?.length ?? 0) > 0
   const fenced = broker.endpointsOf(broker.departures.justFenced({ withStopped }), listenerName)

@@ -1,4 +1,4 @@
-// A broker that was just fenced stays in the metadata of other clients than ours.
+// A broker that was just fenced stays in the metadata of the clients that may be librdkafka.
 import { expect, test } from 'vitest'
 import { requestDirectly } from '../../../src/broker/direct-requests.ts'
 import { sleep } from '../../../src/env/env.ts'
@@ -34,7 +34,7 @@ test.each([
   afterFencing(
     cluster => cluster.kill(3, { silent }),
     async cluster => {
-      const clients = [await connect(cluster, 'librdkafka'), await connect(cluster)]
+      const clients = [await connect(cluster, 'librdkafka'), await connect(cluster, 'confluent-kafka-python')]
       const { brokers, controllerId, topics } = await metadataOf(clients[0]!)
       expect(brokers.at(-1)).toMatchObject({ nodeId: 3, host: hostOf(3), port: CLIENT_PORT })
       expect(controllerId).toBe(1)
@@ -50,13 +50,14 @@ test.each([
   ),
 )
 
-test('our own client, also of earlier releases, and DescribeCluster get live brokers only', () =>
+test('our own client, also of earlier releases, a client without a name such as kafkajs, and DescribeCluster get live brokers only', () =>
   afterFencing(
     cluster => cluster.kill(3),
     async cluster => {
       expect(await listed(await connect(cluster, 'ottla'))).toEqual([1, 2])
+      expect(await listed(await connect(cluster))).toEqual([1, 2])
       expect((await cluster.kafka.admin().describeCluster()).brokers.map(({ nodeId }) => nodeId).sort()).toEqual([1, 2])
-      const { brokers } = await (await connect(cluster)).ask(DescribeCluster, 1, {
+      const { brokers } = await (await connect(cluster, 'librdkafka')).ask(DescribeCluster, 1, {
         includeClusterAuthorizedOperations: false,
         endpointType: 1,
       })
@@ -68,7 +69,7 @@ test('a broker that has stopped in order is listed only for requests that name t
   afterFencing(
     cluster => cluster.stop(3),
     async cluster => {
-      const client = await connect(cluster)
+      const client = await connect(cluster, 'librdkafka')
       const count = async (topics: { name: string }[] | null) => (await client.ask(Metadata, 9, { topics })).brokers.length
       expect([await count(null), await count([]), await count([{ name: 'orders' }])]).toEqual([2, 2, 3])
     },
@@ -80,7 +81,7 @@ test('a broker that is back in time is listed once', () =>
     async cluster => {
       await cluster.start(3)
       await cluster.until('broker 3 serves', () => cluster.node(1).image.brokers.get(3)?.fenced === false)
-      expect(await listed(await connect(cluster))).toEqual([1, 2, 3])
+      expect(await listed(await connect(cluster, 'librdkafka'))).toEqual([1, 2, 3])
     },
   ))
 

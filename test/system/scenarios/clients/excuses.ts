@@ -93,7 +93,7 @@ export const EXCUSES: readonly Excuse[] = [
     faults: ['shut-down-40'],
     kinds: ['copier stalled'],
     reason:
-      '**kafkajs slows down in transactions while a broker is down.** It looks for its coordinator at a random broker of its last metadata, and doubles its pause each time that it picks the stopped one (`withBroker` in `cluster/brokerPool.js`). On Apache Kafka that follows a shutdown. On Ottla it also follows a crash, because the metadata list that broker for 10 s more. A low `retry.maxRetryTime` limits the pause.',
+      '**kafkajs slows down in transactions after a broker has shut down.** It looks for its coordinator at a random broker of its last metadata, and doubles its pause each time that it picks the stopped one (`withBroker` in `cluster/brokerPool.js`). On Apache Kafka it does so too. A low `retry.maxRetryTime` limits the pause.',
   },
   {
     broker: 'kafka',
