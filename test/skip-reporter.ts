@@ -1,7 +1,7 @@
 // A reporter of Vitest for .ci/run. It adds each skipped test and each failure to the lists at the end of the run (.ci/steps).
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Reporter, SerializedError, TestCase, TestModule, Vitest } from 'vitest/node'
+import type { Reporter, SerializedError, TestCase, TestModule } from 'vitest/node'
 
 /** These words in a name mark a test that no installation could make run, such as one that needs IPv6. */
 const BY_NATURE = 'does not apply'
@@ -10,18 +10,10 @@ const NOT_ON_MAC_LIKE = ['(needs /dev/full', '(needs bash', '(needs Linux']
 const ACCEPTED = [BY_NATURE, ...(process.env['MAC_LIKE'] === '1' ? NOT_ON_MAC_LIKE : [])]
 
 export default class SkipReporter implements Reporter {
-  #isSample = false
-
-  onInit({ config }: Vitest): void {
-    this.#isSample = config.env['SERIES'] === 'sample'
-  }
-
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
     const lines = modules.flatMap(({ children, relativeModuleId }) =>
       [...children.allTests('skipped')]
         .filter(test => !hasAny(test, ACCEPTED))
-        // The Mac-like pass runs the whole series, and reports what it skips. So a sample only has to run the tests that cannot run there.
-        .filter(test => !this.#isSample || hasAny(test, NOT_ON_MAC_LIKE))
         .map(({ fullName }) => `${relativeModuleId} > ${fullName}\n`),
     )
     appendFileSync(join(process.env['CI_WORK']!, 'skipped'), lines.join(''))
