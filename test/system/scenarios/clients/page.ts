@@ -48,7 +48,7 @@ export function page(): [path: string, text: string] {
   })
 }
 
-/** For example: `13 of 15 hold. **lost, torn transaction** (8): late requests. **duplicated** (2): killed 3 s`. */
+/** A count, and a line for each cause: `14 of 15 hold<br>**lost, torn transaction** (8): late requests`. */
 function summaryOf(results: Results, row: Omit<CellName, 'fault'>): string {
   const played = FAULT_NAMES.filter(fault => keyOf({ ...row, fault }) in results)
   const bad = played.filter(fault => results[keyOf({ ...row, fault })] !== 'holds')
@@ -63,7 +63,7 @@ function summaryOf(results: Results, row: Omit<CellName, 'fault'>): string {
     }
   }
   const findings = [...byCause].map(([cause, { kinds, titles }]) => `**${[...kinds].join(', ')}**${cause}: ${[...titles].join(', ')}`)
-  return [`${played.length - bad.length} of ${played.length} hold`, ...findings].join('. ')
+  return [`${played.length - bad.length} of ${played.length} hold`, ...findings].join('<br>')
 }
 
 /** A paragraph that names the faults without any result, if there are some. */
