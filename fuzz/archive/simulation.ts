@@ -3,7 +3,7 @@
 // show that a healthy archive is at most one interval behind.
 // Most seeds have one disaster instead of three, and an operator who makes a slip in each of the two clusters (../operators/slips.ts).
 import { manifestNamesOf } from '../../src/archive/format/manifests.ts'
-import { copyName, MANIFESTS, type ManifestName, manifestName } from '../../src/archive/format/names.ts'
+import { copyName, MANIFESTS, manifestName } from '../../src/archive/format/names.ts'
 import { openArchive } from '../../src/archive/format/open.ts'
 import { verifyArchive } from '../../src/archive/keeping/verify.ts'
 import type { RestoreReport } from '../../src/archive/restore/report.ts'
@@ -96,6 +96,8 @@ class SimulatedSite implements Site {
   /** The time at which the data were deleted, if the cluster had no fault. */
   #calmEndMs: number | undefined
   #destroyedMs = 0
+  /** The objects in the store at that time. */
+  #objectsAtEnd: ReadonlySet<string> = new Set()
 
   constructor(world: SimWorld, { slips, isTiered }: { readonly slips: SlipPlan; readonly isTiered: boolean }) {
     const random = world.stream('disasters')
@@ -181,6 +183,7 @@ class SimulatedSite implements Site {
   async destroy(): Promise<void> {
     const world = this.#world
     this.#destroyedMs = this.office.clock.wallTime()
+    this.#objectsAtEnd = new Set(this.#store.contents.range({}).map(([name]) => name))
     this.counts['restore points of deleted data']++
     if (this.#store.faults !== HEALTHY_STORE) this.counts['of them with a misbehaving store']++
     this.counts['requests to delete an object'] += this.#store.requests.delete
@@ -259,7 +262,11 @@ class SimulatedSite implements Site {
     store.faults = HEALTHY_STORE
     await this.#sleep(SETTLING_MS)
     const archive = await openArchive(this.office, { address: store.address, keyFile: this.#keyFile })
-    const halves = this.#halvesOfExpired(await manifestNamesOf(archive.store))
+    const manifests = await manifestNamesOf(archive.store)
+    const expired = manifests.filter(({ timeMs }) => timeMs < this.#destroyedMs - this.#retentionMs).map(manifestName)
+    // A late request can bring back a manifest whose chain a clean-up has deleted. Only the next clean-up would delete it again.
+    for (const name of expired) if (!this.#objectsAtEnd.has(name)) store.set(name, undefined)
+    const halves = this.#halvesOf(expired)
     const { faults } = await verifyArchive(archive, { isNewestOnly: false }).finally(() => archive.store.close())
     // The store may have kept half of the newest manifest, and its writer has died before the next attempt.
     const [newest] = store.list({ prefix: MANIFESTS, limit: 1 }).objects
@@ -273,9 +280,8 @@ class SimulatedSite implements Site {
    * If a clean-up has deleted only one of an expired manifest and its copy, the self-check stores that one again. The store may keep half
    * of it, and the cluster may die before the next attempt.
    */
-  #halvesOfExpired(manifests: readonly ManifestName[]): string[] {
+  #halvesOf(expired: readonly string[]): string[] {
     const sizeOf = (name: string): number => this.#store.contents.get(name)?.length ?? 0
-    const expired = manifests.filter(({ timeMs }) => timeMs < this.#destroyedMs - this.#retentionMs).map(manifestName)
     const halves = (one: string, other: string): string[] =>
       this.#store.contents.get(one) !== undefined && sizeOf(one) < sizeOf(other) ? [one] : []
     return expired.flatMap(name => [...halves(copyName(name), name), ...halves(name, copyName(name))])

@@ -29,6 +29,10 @@ test('a cluster is restored after its store has kept half of the copy of an expi
   expect((await simulateArchive(205418152)).failure).toBeUndefined()
 })
 
+test('a cluster is restored after a late request has brought back an expired manifest without its chain', async () => {
+  expect((await simulateArchive(129996941)).failure).toBeUndefined()
+})
+
 test("objects that were missing under an empty mount point do not count as damaged once the cluster's archive is back", async () => {
   expect((await simulateTiered(229275721)).failure).toBeUndefined()
 })

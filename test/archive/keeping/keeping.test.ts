@@ -103,6 +103,35 @@ describe('how long things are kept', () => {
       expect(await hasManifest(store, expired)).toBe(false)
     }, ONE_NODE))
 
+  test('a manifest that a late request brings back without its chain is deleted again', () =>
+    withArchive(
+      async archived => {
+        const { store } = archived
+        const write = async (rounds: number): Promise<void> => {
+          for (let round = 0; round < rounds; round++) {
+            await archived.produce('t', numbers(1))
+            await archived.sleep(1000)
+          }
+        }
+        await archived.createTopic('t')
+        let late = (await archived.whole()).manifest
+        while (late.chain.length === 0) {
+          await write(1)
+          late = (await archived.whole()).manifest
+        }
+        const bytes = await store.get(manifestName(late))
+        await write(15)
+        expect(await hasManifest(store, late)).toBe(false)
+        await store.put(manifestName(late), bytes)
+        expect((await verify(archived)).faults).toEqual([expect.stringContaining('has no object notes/')])
+        // For a minute, the gap after it may be a late listing.
+        await write(70)
+        expect(await hasManifest(store, late)).toBe(false)
+        expect(await verify(archived)).toMatchObject({ faults: [] })
+      },
+      { ...ONE_NODE, properties: { 'archive.retention.ms': '3000' } },
+    ))
+
   test('a refused deletion leaves no manifest without its chain', async () => {
     await withArchive(async archived => {
       const { store } = archived
