@@ -1,4 +1,4 @@
-// A measurement for monitors, which must get a response also while a disk hangs and libuv's pool has no free thread.
+// A measurement for callers that must get a response also while a disk hangs and libuv's pool has no free thread.
 import { type Clock, within } from './env.ts'
 
 const PATIENCE_MS = 500

@@ -69,7 +69,7 @@ export interface LogsOnDisk {
 }
 
 export class DiskSpace implements AppendSpace {
-  /** For monitors. Both sizes are -1 until the first measurement has ended. */
+  /** For callers that must not wait for the disk. Both sizes are -1 until the first measurement has ended. */
   readonly reported: LastKnown<Space>
   readonly #env: Env
   readonly #o: DiskSpaceOptions
@@ -163,12 +163,15 @@ export class DiskSpace implements AppendSpace {
     this.#checkIn(CHECK_WHILE_REFUSED_MS)
   }
 
-  /** @throws KafkaError KAFKA_STORAGE_ERROR if less than `bytes` are free */
+  /**
+   * Does not wait for a disk that hangs: the quorum replaces such a controller only when it holds up an entry.
+   * @throws KafkaError KAFKA_STORAGE_ERROR if less than `bytes` are free
+   */
   async require(bytes: number): Promise<void> {
     const refusal = this.#refusalOfMetadata
     if (refusal !== undefined) throw new KafkaError(KAFKA_STORAGE_ERROR, `${refusal}.`)
-    const { freeBytes } = await this.#measure()
-    if (freeBytes >= bytes) return
+    const { freeBytes } = await this.reported.read()
+    if (freeBytes >= bytes || freeBytes === -1) return
     this.#env.logger.log('info', 'refused a metadata change: the disk is nearly full', { freeBytes, neededBytes: bytes })
     throw new KafkaError(
       KAFKA_STORAGE_ERROR,

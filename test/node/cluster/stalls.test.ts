@@ -451,3 +451,18 @@ test('a cluster that was frozen for two minutes during a write resumes within 5 
     await pass(30_000)
     expect(linesWith(scene, /demoted|slow disk/)).toEqual([])
   }))
+
+// Without demotion nothing else is appended to the metadata log, so only this change can show that the controller holds it up.
+test("a change of metadata takes less than 5 s if the controller's disk hangs, and does not tell its free space", () =>
+  withScene({ properties: { 'broker.demotion.enable': 'false' } }, async ({ cluster, ids }) => {
+    const hung = cluster.controllerId!
+    cluster.hangDisk(hung)
+    const hungMs = cluster.world.now
+    const { controller } = cluster.node(ids[0]).broker
+    const topics = [{ name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
+    expect((await controller.createTopics({ topics, timeoutMs: 30_000, validateOnly: false })).response.topics).toMatchObject([
+      { errorCode: 0 },
+    ])
+    expect(cluster.world.now - hungMs).toBeLessThan(5000)
+    await cluster.until('another node is the controller', () => ![hung, undefined].includes(cluster.controllerId), 5000)
+  }))
