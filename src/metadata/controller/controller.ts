@@ -167,10 +167,12 @@ export class Controller {
         : this.#changeVoters(image => carriedOutBy.changeVoters(image, request as never, this.#context))
     if (name === 'heartbeat')
       return carryOut().then(answer => this.#limitLease(answer as OperationResult<HeartbeatAnswer>, request as HeartbeatRequest))
-    if (name === 'confirmMetadata') return this.#confirmed(carryOut())
+    // The state of the quorum matters most when a majority is missing.
+    if (name === 'describeQuorum') return carryOut()
     const { diskSpace, quorum } = this.#options
+    const confirmed = () => this.#confirmed(carryOut)
     const withSpace = () =>
-      needsDiskSpace === 'none' || diskSpace === undefined ? carryOut() : diskSpace.require(NEEDED_BYTES[needsDiskSpace]).then(carryOut)
+      needsDiskSpace === 'none' || diskSpace === undefined ? confirmed() : diskSpace.require(NEEDED_BYTES[needsDiskSpace]).then(confirmed)
     const isLarge = (recordCountOf?.(request as never) ?? 0) > LARGE_CHANGE_ENTRIES
     return isLarge && quorum.announceLargeChange !== undefined ? quorum.announceLargeChange().then(withSpace) : withSpace()
   }
@@ -188,10 +190,15 @@ export class Controller {
     return { response: { ...response, leaseMs: Math.min(response.leaseMs, longestMs) }, offset }
   }
 
-  /** Passes the answer on when it is certain that no other controller had decided anything before the request came. */
-  async #confirmed<T>(answering: Promise<T>): Promise<T> {
-    const [answer, isConfirmed] = await Promise.all([answering, this.#options.quorum.confirm?.()])
-    if (isConfirmed === false) throw new KafkaError(NOT_CONTROLLER)
+  /**
+   * Passes the answer on when it is certain that no other controller had decided anything before the request came. The commit of a newer
+   * entry proves that. Without one, as for "no such topic" or a setting that has that value already, a majority must confirm it.
+   */
+  async #confirmed<T>(carryOut: () => Promise<OperationResult<T>>): Promise<OperationResult<T>> {
+    const { quorum } = this.#options
+    const { logEndOffset } = quorum
+    const answer = await carryOut()
+    if (answer.offset <= logEndOffset && (await quorum.confirm?.()) === false) throw new KafkaError(NOT_CONTROLLER)
     return answer
   }
 
