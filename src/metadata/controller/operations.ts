@@ -89,6 +89,8 @@ export const OPERATIONS = {
   describeQuorum: row(8, messagesOfApi(DescribeQuorum), 'none', (image, request: RequestOf<typeof DescribeQuorum>, context) => ({
     records: [],
     response: describeQuorum(image, request, context),
+    // It must also tell of a quorum that cannot commit.
+    holdsFromOffset: 0,
   })),
   /** The leader of partitions changes their in-sync sets. It learns from the metadata log what is in force. */
   alterPartition: row(9, messages.ALTER_PARTITION, 'none', decideAlterPartition),
