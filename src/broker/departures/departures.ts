@@ -40,6 +40,8 @@ export class Departures {
   /** Connections that have a request waiting for an election. Their later requests must wait too, to stay in order. */
   readonly #heldUp = new Set<object>()
   #waiting: (() => void)[] = []
+  /** The time at which the last wait for an election ended. */
+  #electedAt = Number.NEGATIVE_INFINITY
   #isClosed = false
   /** For each recently fenced broker, the time until which Metadata still lists it, and whether it did a controlled shutdown. */
   readonly #listed = new Map<number, { readonly untilMs: number; readonly hasStopped: boolean }>()
@@ -146,6 +148,11 @@ export class Departures {
     return this.#gone.size === 0 || isNeeded?.() === false ? undefined : new Promise(resolve => this.#waiting.push(resolve))
   }
 
+  /** Like `newLeaders`, but also defined if an election has ended since that time, so that a request that failed is worth repeating. */
+  newLeadersSince(time: number): Promise<void> | undefined {
+    return this.newLeaders() ?? (this.#electedAt >= time ? Promise.resolve() : undefined)
+  }
+
   /** Like `newLeaders`, but keeps the order: once one request of a connection waits, its later requests wait too. */
   newLeadersInOrder(connection: object, isNeeded: () => boolean): Promise<void> | undefined {
     if (this.#gone.size === 0 || !(this.#heldUp.has(connection) || isNeeded())) return undefined
@@ -161,6 +168,7 @@ export class Departures {
   #forget(brokerId: number): void {
     this.#gone.get(brokerId)?.cancel()
     if (!this.#gone.delete(brokerId) || this.#gone.size > 0) return
+    this.#electedAt = this.#env.clock.now()
     this.#heldUp.clear()
     for (const resolve of this.#waiting.splice(0)) resolve()
   }

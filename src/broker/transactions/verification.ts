@@ -143,10 +143,11 @@ async function withRetries(
   let until = clock.now() + MAX_WAIT_MS
   let isAfterElection = false
   for (;;) {
+    const sentAt = clock.now()
     const errors = await send()
     const codes = [...errors.values()]
     const isUnavailable = codes.some(code => TRANSIENT_ERRORS.has(code))
-    const elected = isUnavailable && !isAfterElection ? departures.newLeaders() : undefined
+    const elected = isUnavailable && !isAfterElection ? departures.newLeadersSince(sentAt) : undefined
     if (elected !== undefined) {
       await elected
       isAfterElection = true
