@@ -121,7 +121,7 @@ describe('a loss or an outage that the manual allows is counted under its senten
   test.each<[Limit[], string]>([
     [['noLeader', 'lastCopy'], 'apart: kill 3; write; kill 2; kill 1; wipe 1; wipe 2'],
     [['noLeader'], 'together: copy 2; write; blip 1; power 2 +100; torn 3; restore 2; start 3'],
-    [['noLeader'], 'apart minIsr=1 seed=3: write; wait; blackout; nofolder 1'],
+    [['noLeader'], 'apart minIsr=1 seed=6: write; wait; blackout; nofolder 1'],
     [
       ['onlyHolder', 'displaced'],
       'apart minIsr=1 compact=1 seed=6006564: burst; copy 2; kill 1; delete; compact; kill 3; kill 2; restore 2',
@@ -131,12 +131,12 @@ describe('a loss or an outage that the manual allows is counted under its senten
     [['onlyHolder'], 'apart minIsr=1: write; copy 1; write; kill 3; kill 2; kill 1; restore 1; start 1; write'],
     [['onlyHolder'], 'apart: begin; copy 2; kill 3; commit @2; delete; minisr; torn 1; begin; kill 2; restore 2'],
     [['unclean'], 'apart: write; kill 3; write; kill 2; kill 1; start 3; unclean; minisr; write'],
-    [['unclean'], 'apart minIsr=1 unclean=1 seed=1056169611: write; blip 3 +0; write; copy 2 @4; blackout; start 3'],
+    [['unclean'], 'apart minIsr=1 unclean=1 seed=3: write; blip 3 +0; write; copy 2 @4; blackout; start 3'],
     [['twoCopies'], 'apart: write; copy 1; copy 2; write; kill 3; kill 2; kill 1; restore 1; restore 2; start 1; start 2; write'],
     [['noController', 'lastCopy'], 'together: write; kill 3; write; kill 2; kill 1; wipe 1; wipe 2'],
     [['noController'], 'together: write; copy 1; copy 2; write; stop 1; stop 2; stop 3; restore 1; restore 2; start 3'],
     [['twoHistories'], 'together: write; kill 3; copy 1; minisr; minisr; write; kill 2; kill 1; restore 1; start 1; start 3; wait; write'],
-    [['movedAway'], 'together partitions=3 seed=246: copy 1; kill 3; write; kill 2; kill 1; restore 1; start 1; start 3; remove 2'],
+    [['movedAway'], 'together partitions=3 seed=2641: copy 1; kill 3; write; kill 2; kill 1; restore 1; start 1; start 3; remove 2'],
     [['olderHistory'], 'apart voters=3: copy 6; kill 4; kill 5; kill 6; restore 6; start 4; start 6; write'],
     [['olderHistory'], 'apart voters=3: copy 6; kill 4; kill 5; kill 3; kill 6; restore 6; start 4; start 6; write'],
     [['expiredTombstone'], 'together compact=1: write; copy 1; kill 3; delete; compact; kill 2; kill 1; restore 1; start 3; start 1'],
