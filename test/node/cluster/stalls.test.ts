@@ -442,12 +442,19 @@ testSeries([300, 600, 1200])('a node is not demoted if it was busy for %d ms aga
 test('a cluster that was frozen for two minutes during a write resumes within 5 s, and demotes nobody', () =>
   withScene({ partitions: 6 }, async scene => {
     const { cluster, ids, write, pass } = scene
-    const sent = cluster.kafka.producer({ deliveryTimeoutMs: 300_000 }).send({ topic: 'orders', partition: 0, value: 'a' })
-    await pass(2)
+    const producer = cluster.kafka.producer({ deliveryTimeoutMs: 300_000 })
+    const send = () => producer.send({ topic: 'orders', partition: 0, value: 'a' })
+    await send()
+    const sent = send()
+    const { log } = cluster
+      .node(ids[0])
+      .broker.replicas.all()
+      .find(({ topic, partition }) => topic === 'orders' && partition === 0)!
+    while (log.logEndOffset < 3) await pass(0.01)
     for (const id of ids) cluster.world.host(hostOf(id)).pausedUntil = cluster.world.now + 120_000
-    await pass(120_000)
+    expect(await Promise.race([sent, pass(120_000)])).toBeUndefined()
     expect(await write()).toBeLessThan(5000)
-    expect([1, 2]).toContain((await sent).offset)
+    expect([2, 3]).toContain((await sent).offset)
     await pass(30_000)
     expect(linesWith(scene, /demoted|slow disk/)).toEqual([])
   }))
