@@ -130,10 +130,7 @@ export class TransactionCoordinator {
         decide: (shard, request, at) => shard.request({ request, transactionalId, what, newProducerId }, at),
         refused: refusal,
       })
-      if (answer === NEED_PRODUCER_ID) continue
-      // The producer may have gone on with another coordinator. A refusal from the state here would end it for good.
-      const isDoubtful = answer.errorCode !== NONE && this.runtime.mayBeStale(this.partitionOf(transactionalId))
-      return isDoubtful ? refusal(COORDINATOR_NOT_AVAILABLE) : answer
+      if (answer !== NEED_PRODUCER_ID) return answer
     }
   }
 
@@ -222,6 +219,9 @@ export class TransactionCoordinator {
       transactionalId,
       verifyOnly ? { type: 'verify', ...sender } : { type: 'add', ...sender, clientVersion: 2 },
     )
+    // The producer may have gone on with another coordinator. A refusal from the state here would end it for good.
+    if (answer.errorCode !== NONE && this.runtime.mayBeStale(this.partitionOf(transactionalId)))
+      return errorsOf(added, () => COORDINATOR_NOT_AVAILABLE)
     if (answer.errorCode !== TRANSACTION_ABORTABLE || answer.absent === undefined) return errorsOf(added, () => answer.errorCode)
     const absent: Partitions = answer.absent
     return errorsOf(added, (topic, index) => (includesAll(absent, [{ topic, partitions: [index] }]) ? TRANSACTION_ABORTABLE : NONE))
