@@ -11,6 +11,7 @@ import {
   COORDINATOR_NOT_AVAILABLE,
   INVALID_REQUEST,
   NONE,
+  NOT_COORDINATOR,
   TRANSACTION_ABORTABLE,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
@@ -130,7 +131,10 @@ export class TransactionCoordinator {
         decide: (shard, request, at) => shard.request({ request, transactionalId, what, newProducerId }, at),
         refused: refusal,
       })
-      if (answer !== NEED_PRODUCER_ID) return answer
+      if (answer === NEED_PRODUCER_ID) continue
+      // The producer may have gone on with another coordinator. A refusal from the state here would end it for good.
+      const isFinal = ![NONE, CONCURRENT_TRANSACTIONS, NOT_COORDINATOR].includes(answer.errorCode)
+      return isFinal && this.runtime.mayBeStale(this.partitionOf(transactionalId)) ? refusal(COORDINATOR_NOT_AVAILABLE) : answer
     }
   }
 
@@ -219,7 +223,7 @@ export class TransactionCoordinator {
       transactionalId,
       verifyOnly ? { type: 'verify', ...sender } : { type: 'add', ...sender, clientVersion: 2 },
     )
-    // The producer may have gone on with another coordinator. A refusal from the state here would end it for good.
+    // Without a lease, the partition's leader should not wait for this coordinator either.
     if (answer.errorCode !== NONE && this.runtime.mayBeStale(this.partitionOf(transactionalId)))
       return errorsOf(added, () => COORDINATOR_NOT_AVAILABLE)
     if (answer.errorCode !== TRANSACTION_ABORTABLE || answer.absent === undefined) return errorsOf(added, () => answer.errorCode)

@@ -5,8 +5,11 @@ import { sleep } from '../../../src/env/env.ts'
 import { Fetch } from '../../../src/protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../src/protocol/api/02-list-offsets.ts'
 import { OffsetFetch } from '../../../src/protocol/api/09-offset-fetch.ts'
+import { FindCoordinator } from '../../../src/protocol/api/10-find-coordinator.ts'
 import { DeleteRecords } from '../../../src/protocol/api/21-delete-records.ts'
+import { InitProducerId } from '../../../src/protocol/api/22-init-producer-id.ts'
 import { OffsetForLeaderEpoch } from '../../../src/protocol/api/23-offset-for-leader-epoch.ts'
+import { EndTxn } from '../../../src/protocol/api/26-end-txn.ts'
 import { errorName } from '../../../src/protocol/errors.ts'
 import { series } from '../../series.ts'
 import { fetchFrom, RawClient } from '../test-node.ts'
@@ -173,3 +176,21 @@ test("without a controller, Ottla's client still learns the end of a partition f
     expect(await nameOf(listOffset(await connect(cluster, 1), -1))).toBe(NOT_LEADER)
     expect(await admin.listOffsets([{ topic: 't', partition: 0, spec: 'latest' }])).toMatchObject([{ offset: 1 }])
   }))
+
+test('a replaced transaction coordinator does not refuse a commit for good: its successor may have the transaction', () =>
+  withCluster(
+    async cluster => {
+      const transactionalId = 'tx'
+      const { nodeId: id } = await (await connect(cluster, 1)).ask(FindCoordinator, 3, { key: transactionalId, keyType: 1 })
+      const client = await connect(cluster, id)
+      await sleep(cluster.clientEnv.clock, 500)
+      const { producerId, producerEpoch } = await client.ask(InitProducerId, 4, { transactionalId, transactionTimeoutMs: 60_000 })
+      const commit = () => nameOf(client.ask(EndTxn, 5, { transactionalId, producerId, producerEpoch, committed: true }))
+      expect(await commit()).toBe('INVALID_TXN_STATE')
+      cluster.isolate(id)
+      await cluster.until('another broker coordinates', () => cluster.partition('__transaction_state', 0, (id % 3) + 1)!.leader !== id)
+      expect(await commit()).toBeOneOf(['COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR'])
+      cluster.heal()
+    },
+    { properties: { 'transaction.state.log.num.partitions': '1' } },
+  ))
