@@ -18,7 +18,7 @@ export interface Transaction {
   readonly status: TransactionStatus
   readonly producerId: number
   readonly producerEpoch: number
-  /** The epoch before the last change that a producer asked for; -1: none. A repeated request has it. The log does not keep it. */
+  /** The epoch before the last change that a producer asked for; -1: none. A repeated request has it. */
   readonly lastProducerEpoch: number
   /** The producer id before the last change. */
   readonly previousProducerId: number

@@ -1,5 +1,5 @@
 // Records of the transaction coordinator in __transaction_state: one per transactional id. KIP-98, KIP-890.
-import { arr, i8, i16, i32, i64, str } from '../schema.ts'
+import { arr, FIRST_OWN_TAG, i8, i16, i32, i64, str } from '../schema.ts'
 import { coordinatorRecord } from './coordinator-record.ts'
 
 export const TransactionLog = coordinatorRecord('TransactionLog', 0, '0-1', {
@@ -17,5 +17,7 @@ export const TransactionLog = coordinatorRecord('TransactionLog', 0, '0-1', {
     transactionLastUpdateTimestampMs: i64,
     transactionStartTimestampMs: i64,
     clientTransactionVersion: i16.tag(2, '1+'),
+    /** Ottla only. With it, the next coordinator recognizes a repeated InitProducerId. Kafka 4.4 fences its sender (KAFKA-20357). */
+    lastProducerEpoch: i16.tag(FIRST_OWN_TAG, '1+', -1),
   },
 })
