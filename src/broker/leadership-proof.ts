@@ -1,5 +1,6 @@
 // Confirms that this broker is still the leader, before it sends a response that could make a consumer reset its position. These responses
-// are OFFSET_OUT_OF_RANGE, a diverging or unknown epoch, "no record after this time", the latest offset, and committed offsets.
+// are OFFSET_OUT_OF_RANGE, a diverging or unknown epoch, "no record after this time", the latest offset, and committed offsets. The same
+// goes for an error that would end a producer's transaction.
 //
 // Example: broker 1 leads, and its log ends at offset 100. The controller moves the leadership to broker 2, and broker 1 has not heard of
 // it yet. A consumer reads up to 120 from broker 2, gets stale metadata, and fetches offset 120 from broker 1. OFFSET_OUT_OF_RANGE would
@@ -34,6 +35,14 @@ export class LeadershipProof {
     this.#confirmed ??= this.#broker.confirmations.next()
     if (!(await this.#confirmed)) return false
     return this.#broker.image.topicsById.get(topicId)?.partitions[partition]?.leaderEpoch === leaderEpoch
+  }
+
+  /** The same for a coordinator, which keeps its state in this partition of an internal topic. */
+  async holdsForCoordinator(topic: string, partition: number): Promise<boolean> {
+    const { image, replicas } = this.#broker
+    const topicId = image.topics.get(topic)?.topicId
+    const replica = topicId === undefined ? undefined : replicas.replicaOf(topicId, partition)
+    return replica !== undefined && (!canBeReplaced(replica) || (await this.holdsFor(replica)))
   }
 }
 

@@ -29,7 +29,7 @@ import type { RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { type Uuid, ZERO_UUID } from '../../util/uuid.ts'
 import type { Broker } from '../broker.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { canBeReplaced, LeadershipProof } from '../leadership-proof.ts'
+import { LeadershipProof } from '../leadership-proof.ts'
 
 type Request = RequestOf<typeof OffsetFetch>
 type Response = ResponseOf<typeof OffsetFetch>
@@ -63,8 +63,8 @@ export const offsetFetch = handler(OffsetFetch, {
     const proof = new LeadershipProof(broker)
     for (const query of queriesOf(request, version)) {
       const found = await fetchOffsets(broker, query, request.requireStable, context)
-      const replica = found.errorCode === NONE ? replicaOfGroup(broker, query.groupId) : undefined
-      const isCurrent = replica === undefined || !canBeReplaced(replica) || (await proof.holdsFor(replica))
+      const isCurrent =
+        found.errorCode !== NONE || (await proof.holdsForCoordinator(OFFSETS_TOPIC, broker.groups.partitionOf(query.groupId)!))
       responses.push(isCurrent ? found : refused(query, NOT_COORDINATOR, request.requireStable))
     }
     return compose(responses, version)
@@ -74,11 +74,6 @@ export const offsetFetch = handler(OffsetFetch, {
     return compose(responses, version)
   },
 })
-
-function replicaOfGroup({ image, groups, replicas }: Broker, groupId: string) {
-  const topic = image.topics.get(OFFSETS_TOPIC)
-  return topic && replicas.replicaOf(topic.topicId, groups.partitionOf(groupId)!)
-}
 
 function queriesOf(request: Request, version: number): readonly GroupQuery[] {
   return version >= FIRST_VERSION_OF_GROUPS ? request.groups : [request]

@@ -10,8 +10,8 @@ import {
   CONCURRENT_TRANSACTIONS,
   COORDINATOR_NOT_AVAILABLE,
   INVALID_REQUEST,
+  isRetriable,
   NONE,
-  NOT_COORDINATOR,
   TRANSACTION_ABORTABLE,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../protocol/errors.ts'
@@ -34,7 +34,11 @@ export const TRANSACTION_VERSION = 'transaction.version'
 
 /** The broker, as far as transactions need it. */
 export type TransactionWorld = MessageSender<'writeMarkers', MarkersRequest, MarkersResponse> &
-  MessageSender<'addPartitions', PartitionsRequest, PartitionsResponse> & { readonly producerIds: { next(): Promise<number> } }
+  MessageSender<'addPartitions', PartitionsRequest, PartitionsResponse> & {
+    readonly producerIds: { next(): Promise<number> }
+    /** Confirms with the controller that no other broker has taken over the partition. */
+    stillCoordinates(topic: string, partition: number): Promise<boolean>
+  }
 
 /** A producer that writes to partitions in its transaction. */
 export interface AddedPartitions {
@@ -127,14 +131,15 @@ export class TransactionCoordinator {
 
   async ask(transactionalId: string, what: TransactionRequest): Promise<TransactionResponse> {
     for (let newProducerId: number | undefined; ; newProducerId = await this.#open.producerIds.next()) {
-      const answer = await this.runtime.ask<TransactionResponse | typeof NEED_PRODUCER_ID>(this.partitionOf(transactionalId), {
+      const partition = this.partitionOf(transactionalId)
+      const answer = await this.runtime.ask<TransactionResponse | typeof NEED_PRODUCER_ID>(partition, {
         decide: (shard, request, at) => shard.request({ request, transactionalId, what, newProducerId }, at),
         refused: refusal,
       })
       if (answer === NEED_PRODUCER_ID) continue
+      if (answer.errorCode === NONE || isRetriable(answer.errorCode)) return answer
       // The producer may have gone on with another coordinator. A refusal from the state here would end it for good.
-      const isFinal = ![NONE, CONCURRENT_TRANSACTIONS, NOT_COORDINATOR].includes(answer.errorCode)
-      return isFinal && this.runtime.mayBeStale(this.partitionOf(transactionalId)) ? refusal(COORDINATOR_NOT_AVAILABLE) : answer
+      return (await this.#open.stillCoordinates(TRANSACTIONS_TOPIC, partition!)) ? answer : refusal(COORDINATOR_NOT_AVAILABLE)
     }
   }
 
@@ -223,9 +228,6 @@ export class TransactionCoordinator {
       transactionalId,
       verifyOnly ? { type: 'verify', ...sender } : { type: 'add', ...sender, clientVersion: 2 },
     )
-    // Without a lease, the partition's leader should not wait for this coordinator either.
-    if (answer.errorCode !== NONE && this.runtime.mayBeStale(this.partitionOf(transactionalId)))
-      return errorsOf(added, () => COORDINATOR_NOT_AVAILABLE)
     if (answer.errorCode !== TRANSACTION_ABORTABLE || answer.absent === undefined) return errorsOf(added, () => answer.errorCode)
     const absent: Partitions = answer.absent
     return errorsOf(added, (topic, index) => (includesAll(absent, [{ topic, partitions: [index] }]) ? TRANSACTION_ABORTABLE : NONE))

@@ -7,7 +7,7 @@ import { Departures, type DeparturesOptions } from '../../broker/departures/depa
 import type { Grants } from '../../broker/disk-budget/grants.ts'
 import { FetchSessions } from '../../broker/fetch/fetch-sessions.ts'
 import { ResponseMemory } from '../../broker/fetch/response-memory.ts'
-import { MetadataConfirmations } from '../../broker/leadership-proof.ts'
+import { LeadershipProof, MetadataConfirmations } from '../../broker/leadership-proof.ts'
 import type { BrokerArchive } from '../../broker/maintenance/archive.ts'
 import type { Certificates } from '../../broker/maintenance/certificate-settings.ts'
 import { type CreationResult, type NewTopic, TopicCreation } from '../../broker/maintenance/topic-creation.ts'
@@ -201,6 +201,10 @@ export class NodeBroker implements Broker {
       live.map(({ brokerId }) => brokerId),
       listenerName,
     )
+  }
+
+  stillCoordinates(topic: string, partition: number): Promise<boolean> {
+    return new LeadershipProof(this).holdsForCoordinator(topic, partition)
   }
 
   /** Call it with every change, after the image contains it. */

@@ -177,7 +177,7 @@ test("without a controller, Ottla's client still learns the end of a partition f
     expect(await admin.listOffsets([{ topic: 't', partition: 0, spec: 'latest' }])).toMatchObject([{ offset: 1 }])
   }))
 
-test('a replaced transaction coordinator does not refuse a commit for good: its successor may have the transaction', () =>
+test('a transaction coordinator that is cut off refuses no commit for good, though its lease lasts: a successor may have it', () =>
   withCluster(
     async cluster => {
       const transactionalId = 'tx'
@@ -188,6 +188,7 @@ test('a replaced transaction coordinator does not refuse a commit for good: its 
       const commit = () => nameOf(client.ask(EndTxn, 5, { transactionalId, producerId, producerEpoch, committed: true }))
       expect(await commit()).toBe('INVALID_TXN_STATE')
       cluster.isolate(id)
+      expect(await commit()).toBe('COORDINATOR_NOT_AVAILABLE')
       await cluster.until('another broker coordinates', () => cluster.partition('__transaction_state', 0, (id % 3) + 1)!.leader !== id)
       expect(await commit()).toBeOneOf(['COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR'])
       cluster.heal()
