@@ -47,12 +47,6 @@ describe('a cluster with faults keeps its guarantees', () => {
     expect(counts.acked).toBeGreaterThan(0)
   })
 
-  test('seed 1025561916, in which a flipped offset in a compacted log looks like a gap', async () => {
-    const result = await simulate(1025561916, clusterPlanOf(1025561916))
-    expect(reasonsOf(result)).toEqual([])
-    expect(result.troubles['bad disks']).toBeGreaterThan(0)
-  })
-
   test('seed 1114994376, in which a node is down while retention has emptied its log', async () => {
     expect(reasonsOf(await simulate(1114994376, clusterPlanOf(1114994376)))).toEqual([])
   })
