@@ -129,6 +129,47 @@ test('a coordinator that is cut off names no committed offsets, though its lease
     { properties: { 'offsets.topic.num.partitions': '1' } },
   ))
 
+describe('a client has seen only its coordinator, which is then cut off', () => {
+  /** Broker 2 coordinates. Broker 3 is down when the client connects. */
+  function withClient(brokers: number[], goOn: (cluster: TestCluster) => Promise<void>): Promise<void> {
+    const properties = { 'offsets.topic.num.partitions': '1', 'min.insync.replicas': '2' }
+    return withCluster(
+      async cluster => {
+        const { listeners: _, ...controller } = cluster.propertiesOf(1)
+        await cluster.startWith(1, { ...controller, 'process.roles': 'controller' })
+        await Promise.all([cluster.start(2), cluster.start(3)])
+        const setUp = new Kafka(cluster.clientEnv, { bootstrapServers: `${hostOf(2)}:${CLIENT_PORT}` }, () => () => {})
+        await setUp.admin().createTopics([{ name: '__consumer_offsets', assignments: [[2, 3]] }])
+        await setUp.close()
+        await cluster.stop(3)
+        const admin = cluster.kafka.admin()
+        await admin.listGroupOffsets('g')
+        await goOn(cluster)
+        await cluster.until('broker 3 coordinates', () => cluster.partition('__consumer_offsets', 0, 1)!.leader === 3)
+        expect(await admin.listGroupOffsets('g')).toEqual([])
+        cluster.heal()
+      },
+      { starts: false, voters: [1], brokers, properties },
+    )
+  }
+
+  test('it learns of the successor from new metadata', () =>
+    withClient([2], async cluster => {
+      await cluster.start(3)
+      await cluster.until('broker 3 is in sync', () => cluster.partition('__consumer_offsets', 0, 2)!.isr.includes(3))
+      cluster.isolate(2, [1, 3])
+      // Broker 2 then refuses at once. A slow response would make the client ask for metadata in any case.
+      await sleep(cluster.clientEnv.clock, 6000)
+    }))
+
+  test('it asks a bootstrap server again that has refused it before', () =>
+    withClient([2, 3], async cluster => {
+      cluster.isolate(2, [1, 3])
+      await expect(cluster.kafka.admin().listGroupOffsets('g', { timeoutMs: 10_000 })).rejects.toThrow('NOT_COORDINATOR')
+      await cluster.start(3)
+    }))
+})
+
 describe.each(series([0, 130, 260, 390]))('a controller is cut off after %d ms', afterMs => {
   test.each(['its own broker', 'a broker on its side', 'its own broker, as it resigns'])('the lease of %s ends in time', who =>
     withCluster(async cluster => {

@@ -175,7 +175,7 @@ export class Connections {
   /**
    * All known addresses, the one most likely to answer first.
    * @param doubted  a broker whose answers have not helped. It may be cut off from its cluster, and would then answer with old metadata
-   *   for ever. So may others, and one that has failed may be back: all listed brokers take turns
+   *   for ever. So may others, and one that has failed may be back: all addresses take turns
    */
   candidates(doubted?: Address): Address[] {
     // An idle connection to a dead host looks healthy, but another lane to the same address may have failed already.
@@ -188,11 +188,10 @@ export class Connections {
     const now = this.#env.clock.now()
     if (doubted !== undefined) this.#uselessAtMs.set(formatAddress(doubted), now)
     const turn = (address: Address) => (doubted === undefined ? now : (this.#uselessAtMs.get(formatAddress(address)) ?? -Number.MAX_VALUE))
-    const mayBeBack = new Set(known.filter(address => turn(address) < now - FAILED_MS).map(formatAddress))
     const rank = (address: Address) => {
       const { connection, giveUp } = this.#slots.get(slotKey(address, 'main')) ?? {}
       if (giveUp !== undefined || (connection !== undefined && connection.silentMs >= SILENCE_MS)) return 2
-      if (hasFailed(address) && !mayBeBack.has(formatAddress(address))) return 2
+      if (hasFailed(address) && turn(address) >= now - FAILED_MS) return 2
       return connection === undefined && doubted === undefined ? 1 : 0
     }
     const all = [...known, ...this.#shuffled([...this.#bootstrap])]

@@ -167,7 +167,10 @@ export class GroupCoordinator {
   }
 
   async #find(): Promise<Address & { readonly nodeId: number }> {
-    const connection = await this.cluster.anyConnection(this.#found.count < MOST_EQUAL_FINDS ? undefined : this.#found.namedBy)
+    const doubted = this.#found.count < MOST_EQUAL_FINDS ? undefined : this.#found.namedBy
+    // The other brokers may have been down when the client got its list.
+    if (doubted !== undefined) this.cluster.stale()
+    const connection = await this.cluster.anyConnection(doubted)
     const isList = (connection.versionOf(FindCoordinator) ?? 0) >= FIRST_VERSION_WITH_LIST
     const request = { key: this.groupId, keyType: KEY_TYPES[this.#kind], coordinatorKeys: [this.groupId] }
     const timeoutMs = Math.min(FIND_TIMEOUT_MS, this.cluster.options.requestTimeoutMs)
